@@ -250,12 +250,14 @@ define_tls(void)
 static void
 define_metrics(void)
 {
-	define_switch("pgraft.metrics_enabled", "Serve metrics and health checks over HTTP.", NULL, NULL, false,
-				  PGC_POSTMASTER, NULL);
-	define_number("pgraft.metrics_port", "Port of the metrics endpoint.", NULL, NULL, 9100, 1, 65535, PGC_POSTMASTER,
+	define_number("pgraft.monitoring_port", "Serve metrics on this port, with the credentials of the cluster.",
+				  "0 turns this off. It has no effect if pgraft.metrics_enabled is on.", NULL, 0, 0, 65535, PGC_SIGHUP,
 				  0);
-	define_text("pgraft.metrics_address", "Address of the metrics endpoint.", NULL, NULL, "127.0.0.1", PGC_POSTMASTER,
-				0, NULL);
+	define_switch("pgraft.metrics_enabled", "Serve metrics and health checks over HTTP.", NULL, NULL, false, PGC_SIGHUP,
+				  NULL);
+	define_number("pgraft.metrics_port", "Port of the metrics endpoint.", NULL, NULL, 9100, 1, 65535, PGC_SIGHUP, 0);
+	define_text("pgraft.metrics_address", "Address of the metrics endpoint.", NULL, NULL, "127.0.0.1", PGC_SIGHUP, 0,
+				NULL);
 	define_text("pgraft.metrics_tls_cert_file", "Certificate of the metrics endpoint.",
 				"If empty, the endpoint does not use TLS.", NULL, "", PGC_SIGHUP, 0, NULL);
 	define_text("pgraft.metrics_tls_key_file", "Private key of the metrics endpoint's certificate.", NULL, NULL, "",

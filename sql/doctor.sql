@@ -56,7 +56,8 @@ $$),
         SELECT message, 'The old values stay in use. Correct the problem, and reload with SELECT pg_reload_conf().'
           FROM status WHERE running AND message <> ''
         UNION ALL
-        SELECT 'the metrics endpoint is not available', 'Another program may use its port. Check pgraft.metrics_port.'
+        SELECT 'the metrics endpoint is not available',
+               'Another program may use its port. Check pgraft.monitoring_port or metrics_port.'
           FROM status WHERE metrics_state = 'failed'
     ) found
 $$),

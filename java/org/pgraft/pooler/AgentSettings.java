@@ -18,9 +18,10 @@ import java.util.Properties;
  * @param site the site for reads; empty if the user has specified none
  * @param database database with the extension
  * @param user role on the servers
- * @param serverCa file with the authority of the servers' certificates; empty if they are not verified
+ * @param tls how the servers are verified
  * @param writePort port of the PgBouncer for the primary
  * @param readPort port of the PgBouncer for the standbys
+ * @param sessionPort port of the PgBouncer with session pooling
  * @param maxLag a standby is used only if it has all commits that are older than this
  */
 record AgentSettings(
@@ -31,12 +32,13 @@ record AgentSettings(
         String database,
         String user,
         String password,
-        String serverCa,
+        ServerTls tls,
         int writePort,
         int readPort,
+        int sessionPort,
         Duration maxLag) {
     /** Reads a file in the format of {@link Properties}. */
-    static AgentSettings read(Path file) throws IOException {
+    static AgentSettings read(Path file, ServerTls tls) throws IOException {
         final Properties values = new Properties();
         try (Reader text = Files.newBufferedReader(file)) {
             values.load(text);
@@ -51,9 +53,10 @@ record AgentSettings(
                 value(values, "database"),
                 value(values, "user"),
                 value(values, "password"),
-                value(values, "server_ca"),
+                tls,
                 Integer.parseInt(value(values, "port")),
                 Integer.parseInt(value(values, "read_port")),
+                Integer.parseInt(value(values, "session_port")),
                 Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))));
     }
 

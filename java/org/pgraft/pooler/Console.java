@@ -140,6 +140,24 @@ final class Console implements Closeable {
         }
     }
 
+    /** Disconnects all clients of each database in which a client still uses a server of an earlier route. */
+    void endObsoleteDatabases() throws IOException {
+        final List<String> names = socket.query("SHOW SERVERS").stream()
+                .filter(server -> server.get("state").equals("active")
+                        && server.get("close_needed").equals("1"))
+                .map(server -> '"' + server.get("database").replace("\"", "\"\"") + '"')
+                .distinct()
+                .toList();
+        if (!names.isEmpty()) {
+            try (ConsoleSocket other = new ConsoleSocket(path)) {
+                // KILL also pauses the database. In one message, so that the agent cannot end in between.
+                other.sendLast(names.stream()
+                        .flatMap(name -> Stream.of("KILL " + name, "RESUME " + name))
+                        .toArray(String[]::new));
+            }
+        }
+    }
+
     Servers servers() throws IOException {
         final List<Map<String, String>> all = socket.query("SHOW SERVERS");
         final List<Map<String, String>> active = all.stream()

@@ -67,11 +67,10 @@ final class PgBouncer {
     }
 
     /**
-     * @param forWrites whether it leads to the primary
+     * @param name that of its files
      * @param directory contains the Unix socket, and the file with the servers
      */
-    PgBouncer(boolean forWrites, int port, Path directory) throws IOException {
-        final String name = forWrites ? "writes" : "reads";
+    PgBouncer(String name, int port, Path directory) throws IOException {
         this.socket = directory.resolve(".s.PGSQL." + port);
         this.file = directory.resolve(name + ".servers");
         this.log = new Log(name);
@@ -107,6 +106,24 @@ final class PgBouncer {
             }
         } catch (IOException e) {
             failed(e);
+        }
+    }
+
+    /**
+     * Ends the sessions that {@link #follow} has left on an earlier primary, as it does before PgBouncer 1.24.
+     *
+     * @return false if the caller must try again
+     */
+    boolean endObsoleteSessions() {
+        if (applied == null || applied.isEmpty()) {
+            return false;
+        }
+        try {
+            console.endObsoleteDatabases();
+            return true;
+        } catch (IOException e) {
+            failed(e);
+            return false;
         }
     }
 

@@ -5,32 +5,42 @@ import java.nio.file.Path;
 
 /** The main class of the agent. A restart loses nothing, so every unexpected error ends it. */
 public final class PoolerAgent {
+    private interface Task {
+        void run() throws InterruptedException;
+    }
+
     private PoolerAgent() {}
 
     /** The only argument is the directory that {@code pgraft pooler setup} has created. */
     public static void main(String[] arguments) throws IOException {
         final Path directory = Path.of(arguments[0]);
-        final AgentSettings settings = AgentSettings.read(directory.resolve("agent.conf"));
-        // Before 1.25, PgBouncer compares the certificate of a server with the whole list of hosts.
-        final int standbysMax = settings.serverCa().isEmpty() ? Integer.MAX_VALUE : 1;
         final Path state = directory.resolve("state");
+        final AgentSettings settings =
+                AgentSettings.read(directory.resolve("agent.conf"), ServerTls.read(state.resolve(ServerTls.FILE)));
+        // Before 1.25, PgBouncer compares the certificate of a server with the whole list of hosts.
+        final int standbysMax = settings.tls().verifiesNames() ? 1 : Integer.MAX_VALUE;
+        final SessionPort sessions = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));
+        start("sessions", sessions::run);
         final ClusterFile file = new ClusterFile(state.resolve("cluster"), settings.setup());
         final KnownCluster cluster = new KnownCluster(settings.servers(), settings.site(), file.read());
         new Router(
                         cluster,
                         file,
                         new Routes(cluster, settings.maxLag().toNanos(), standbysMax),
-                        new PgBouncer(true, settings.writePort(), state),
-                        new PgBouncer(false, settings.readPort(), state),
-                        (server, router) -> new Thread(
-                                        () -> run(new ServerSession(server, settings, router)), server.toString())
-                                .start())
+                        new PgBouncer("writes", settings.writePort(), state),
+                        new PgBouncer("reads", settings.readPort(), state),
+                        sessions,
+                        (server, router) -> start(server.toString(), new ServerSession(server, settings, router)::run))
                 .startSessions();
     }
 
-    private static void run(ServerSession session) {
+    private static void start(String name, Task task) {
+        new Thread(() -> run(task), name).start();
+    }
+
+    private static void run(Task task) {
         try {
-            session.run();
+            task.run();
         } catch (InterruptedException | RuntimeException | Error e) {
             e.printStackTrace();
             Runtime.getRuntime().halt(1);

@@ -9,7 +9,7 @@ import org.pgraft.pooler.PgBouncer.Status;
 import org.pgraft.pooler.ServerView.State;
 
 /**
- * Applies {@link Routes} to both PgBouncers whenever a server has answered or failed, which happens at least once per
+ * Applies {@link Routes} to the PgBouncers whenever a server has answered or failed, which happens at least once per
  * second. Keeps one {@link ServerSession} running for each contact.
  *
  * <p>Thread-safe. The lock is held while PgBouncer answers, but never while a server does.
@@ -20,6 +20,7 @@ final class Router {
     private final Routes routes;
     private final PgBouncer writes;
     private final PgBouncer reads;
+    private final SessionPort sessionPort;
     private final BiConsumer<Address, Router> startSession;
     private final Set<Address> sessions = new HashSet<>();
 
@@ -32,12 +33,14 @@ final class Router {
             Routes routes,
             PgBouncer writes,
             PgBouncer reads,
+            SessionPort sessionPort,
             BiConsumer<Address, Router> startSession) {
         this.cluster = cluster;
         this.file = file;
         this.routes = routes;
         this.writes = writes;
         this.reads = reads;
+        this.sessionPort = sessionPort;
         this.startSession = startSession;
     }
 
@@ -72,8 +75,11 @@ final class Router {
         file.write(cluster.saved());
         startSessions();
         final Optional<List<Address>> primary = routes.forWrites(writes.servers());
+        primary.ifPresent(route -> sessionPort.follow(route, replacesPrimary(sessionPort.servers(), route)));
         primary.ifPresent(route -> writes.follow(
-                route, uses(writes, State.UNREACHABLE) || uses(writes, State.UNAVAILABLE), replacesPrimary(route)));
+                route,
+                uses(writes, State.UNREACHABLE) || uses(writes, State.UNAVAILABLE),
+                replacesPrimary(writes.servers(), route)));
         // A standby is also unavailable during its promotion.
         routes.forReads(reads.servers(), primary)
                 .ifPresent(route -> reads.follow(route, uses(reads, State.UNREACHABLE), false));
@@ -97,9 +103,8 @@ final class Router {
     }
 
     /** False if the route leads to the same server at another address. */
-    private boolean replacesPrimary(List<Address> route) {
-        return route.stream()
-                .noneMatch(next -> writes.servers().stream().anyMatch(last -> cluster.isSameServer(last, next)));
+    private boolean replacesPrimary(List<Address> before, List<Address> route) {
+        return route.stream().noneMatch(next -> before.stream().anyMatch(last -> cluster.isSameServer(last, next)));
     }
 
     private boolean uses(PgBouncer pooler, State state) {

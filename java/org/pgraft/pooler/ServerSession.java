@@ -91,9 +91,9 @@ final class ServerSession {
         // If this machine is lost, switchovers must not wait for it until TCP gives up. The owner of the database can
         // create operators in all schemas except pg_catalog.
         login.setProperty("options", "-c idle_session_timeout=10s -c search_path=pg_catalog,pg_temp");
-        if (!settings.serverCa().isEmpty()) {
-            login.setProperty("sslmode", "verify-full");
-            login.setProperty("sslrootcert", settings.serverCa());
+        if (settings.tls().verifies()) {
+            login.setProperty("sslmode", settings.tls().mode());
+            login.setProperty("sslrootcert", settings.tls().authority());
         }
         return DriverManager.getConnection(
                 "jdbc:postgresql://" + server + "/" + URLEncoder.encode(settings.database(), StandardCharsets.UTF_8),

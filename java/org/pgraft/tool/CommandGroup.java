@@ -20,6 +20,7 @@ import org.pgraft.tool.config.ConfigCommand;
 import org.pgraft.tool.cutover.RestoreCommand;
 import org.pgraft.tool.cutover.UpgradeCommand;
 import org.pgraft.tool.doctor.DoctorCommand;
+import org.pgraft.tool.monitoring.MonitoringCommand;
 import org.pgraft.tool.pooler.PoolerCommand;
 import org.pgraft.tool.sandbox.SandboxCommand;
 import org.pgraft.tool.setup.DetachCommand;
@@ -53,7 +54,8 @@ record CommandGroup(String title, List<Map.Entry<String, Class<?>>> commands) {
                             Map.entry("leave", LeaveCommand.class),
                             Map.entry("move", MoveCommand.class),
                             Map.entry("remove", RemoveCommand.class),
-                            Map.entry("pooler", PoolerCommand.class))),
+                            Map.entry("pooler", PoolerCommand.class),
+                            Map.entry("monitoring", MonitoringCommand.class))),
             new CommandGroup(
                     "Maintenance",
                     List.of(

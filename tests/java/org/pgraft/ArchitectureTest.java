@@ -83,6 +83,7 @@ final class ArchitectureTest {
             "tool.cluster",
             "tool.config",
             "tool.pooler",
+            "tool.monitoring",
             "tool.doctor",
             "tool.sandbox",
             "tool.setup",

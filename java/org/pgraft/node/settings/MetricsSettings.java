@@ -2,6 +2,7 @@ package org.pgraft.node.settings;
 
 import java.nio.file.Path;
 import java.util.Optional;
+import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.os.ConfigException;
 
 /**
@@ -20,7 +21,19 @@ public record MetricsSettings(
         Optional<Path> key,
         Optional<Path> token) {
 
-    static MetricsSettings of(RawSettings raw, Path pgdata) {
+    /**
+     * @param listenHost the address of the peer port
+     * @param credentials the directory of the credentials that pgraft manages
+     */
+    static MetricsSettings of(RawSettings raw, Path pgdata, String listenHost, Optional<Path> credentials) {
+        final int monitoring = raw.integer("monitoring_port");
+        // Load balancers can depend on the member's own settings.
+        if (monitoring != 0 && credentials.isPresent() && !raw.on("metrics_enabled")) {
+            final CredentialsDirectory files = new CredentialsDirectory(credentials.get());
+            final Optional<Path> certificate = Optional.of(files.certificate());
+            return new MetricsSettings(
+                    true, listenHost, monitoring, certificate, certificate, Optional.of(files.statusToken()));
+        }
         return new MetricsSettings(
                 raw.on("metrics_enabled"),
                 raw.text("metrics_address"),
@@ -42,6 +55,11 @@ public record MetricsSettings(
                     "Set both for HTTPS, or none for HTTP.");
         }
         return certificate.isPresent();
+    }
+
+    /** Whether an open port can continue with other settings. */
+    public boolean hasSamePort(MetricsSettings other) {
+        return enabled == other.enabled && address.equals(other.address) && port == other.port;
     }
 
     private static Optional<Path> file(RawSettings raw, String name, Path pgdata) {

@@ -30,7 +30,7 @@ public final class Settings {
         initialMembers = InitialCluster.parse(raw.text("initial_cluster"));
         self = NodeAddress.of(raw, initialMembers);
         tls = TlsSettings.of(raw, pgdata());
-        metrics = MetricsSettings.of(raw, pgdata());
+        metrics = MetricsSettings.of(raw, pgdata(), listenHost(), credentialsDir());
         logLevel = LogLevel.parse(raw.text("log_level"));
     }
 

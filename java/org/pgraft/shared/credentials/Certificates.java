@@ -49,55 +49,80 @@ public final class Certificates {
 
     private Certificates() {}
 
-    /** Creates an authority with a unique name. */
-    public static CertifiedKey authority(Duration validity) throws IOException {
+    /** Creates a root authority with a unique name. */
+    public static CertifiedKey root(Duration validity) throws IOException {
         try {
             final KeyPair key = newKey();
-            final X500Name name = name("pgraft authority " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
-            return sign(
-                    builder(name, name, key.getPublic(), Date.from(Instant.now().minus(BACKDATING)), validity)
-                            .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
-                            .addExtension(
-                                    Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)),
-                    key.getPrivate(),
-                    key);
+            final X500Name name = uniqueName("pgraft root");
+            final Date start = Date.from(Instant.now().minus(BACKDATING));
+            return sign(asAuthority(builder(name, name, key.getPublic(), start, validity)), key.getPrivate(), key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("could not create an authority: " + e.getMessage(), e);
         }
     }
 
+    /** Creates an authority with a unique name, which a root has signed. */
+    public static CertifiedKey authority(CertifiedKey root, Duration validity) throws IOException {
+        try {
+            final KeyPair key = newKey();
+            return sign(asAuthority(below(root, uniqueName("pgraft authority"), key, validity)), signer(root), key);
+        } catch (GeneralSecurityException | OperatorCreationException e) {
+            throw new IOException("could not create an authority: " + e.getMessage(), e);
+        }
+    }
+
+    private static X509v3CertificateBuilder asAuthority(X509v3CertificateBuilder certificate) throws IOException {
+        return certificate
+                .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+                .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+    }
+
     /** Creates a key, and a certificate for a TLS server and client with these IP addresses or host names. */
     public static CertifiedKey member(CertifiedKey authority, String name, List<String> hosts, Duration validity)
             throws IOException {
-        if (!(read(authority.certificate()) instanceof X509CertificateHolder issuer)
-                || !(read(authority.key()) instanceof PrivateKeyInfo signer)) {
-            throw new IOException("the authority has no certificate, or no key in the format PKCS #8");
-        }
         final GeneralName[] names = hosts.stream()
                 .map(host ->
                         new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
                 .toArray(GeneralName[]::new);
         try {
             final KeyPair key = newKey();
-            // It is valid since the creation of the authority, also if the clock of this machine is far ahead.
             return sign(
-                    builder(issuer.getSubject(), name(name), key.getPublic(), issuer.getNotBefore(), validity)
-                            .addExtension(
-                                    Extension.authorityKeyIdentifier,
-                                    false,
-                                    new JcaX509ExtensionUtils()
-                                            .createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()))
+                    below(authority, name(name), key, validity)
                             .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
                             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
                             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                                 KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
                             })),
-                    new JcaPEMKeyConverter().getPrivateKey(signer),
+                    signer(authority),
                     key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("could not create a certificate: " + e.getMessage(), e);
         }
+    }
+
+    /** The certificate is valid since the creation of its authority, also if the clock of this machine is far ahead. */
+    private static X509v3CertificateBuilder below(CertifiedKey authority, X500Name name, KeyPair key, Duration validity)
+            throws IOException, GeneralSecurityException {
+        if (!(read(authority.certificate()) instanceof X509CertificateHolder issuer)) {
+            throw new IOException("the authority has no certificate");
+        }
+        return builder(issuer.getSubject(), name, key.getPublic(), issuer.getNotBefore(), validity)
+                .addExtension(
+                        Extension.authorityKeyIdentifier,
+                        false,
+                        new JcaX509ExtensionUtils().createAuthorityKeyIdentifier(issuer.getSubjectPublicKeyInfo()));
+    }
+
+    private static PrivateKey signer(CertifiedKey authority) throws IOException {
+        if (!(read(authority.key()) instanceof PrivateKeyInfo key)) {
+            throw new IOException("the authority has no key in the format PKCS #8");
+        }
+        return new JcaPEMKeyConverter().getPrivateKey(key);
+    }
+
+    private static X500Name uniqueName(String kind) {
+        return name(kind + " " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
     }
 
     private static KeyPair newKey() throws GeneralSecurityException {

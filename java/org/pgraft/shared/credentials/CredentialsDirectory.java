@@ -33,13 +33,19 @@ public record CredentialsDirectory(Path path) {
         return path.resolve("proposed");
     }
 
-    /** The certificate of this member with its key. One file replaces both atomically. */
+    /** The certificate of this member with its authority and its key. One file replaces them atomically. */
     public Path certificate() {
         return path.resolve("member.pem");
     }
 
+    /** The authorities that members trust. */
     public Path authorities() {
         return path.resolve("ca.crt");
+    }
+
+    /** The authorities that clients trust. */
+    public Path root() {
+        return path.resolve("root.crt");
     }
 
     /** A password file of libpq. */
@@ -109,6 +115,12 @@ public record CredentialsDirectory(Path path) {
                         .map(each -> each.authority().certificate())
                         .collect(Collectors.joining()));
         update(
+                root(),
+                credentials.accepted().stream()
+                        .map(each -> each.root().certificate())
+                        .distinct()
+                        .collect(Collectors.joining()));
+        update(
                 passwords(),
                 credentials.accepted().stream()
                         .map(each -> "*:*:*:" + each.role() + ":" + each.password() + "\n")
@@ -138,8 +150,9 @@ public record CredentialsDirectory(Path path) {
 
     /** Creates a key and a certificate for one year. Needs Bouncy Castle. */
     public void certify(String name, String host) throws IOException {
-        final CertifiedKey own = Certificates.member(read().used().authority(), name, List.of(host), VALIDITY);
-        update(certificate(), own.certificate() + own.key());
+        final CertifiedKey authority = read().used().authority();
+        final CertifiedKey own = Certificates.member(authority, name, List.of(host), VALIDITY);
+        update(certificate(), own.certificate() + authority.certificate() + own.key());
     }
 
     /** Runs {@link #certify} for the worker. The arguments are the directory, the name and the host. */

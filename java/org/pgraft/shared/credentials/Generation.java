@@ -16,12 +16,14 @@ import javax.crypto.spec.SecretKeySpec;
 /**
  * Credentials that are created and replaced together.
  *
+ * @param root signs the authority. Poolers and other clients trust it, so a routine rotation keeps it. Members do not
+ *     trust it, so they refuse the authorities of other generations
  * @param authority signs the certificates of the members
  * @param role the role with which the members log in to each other's servers. A role has only one password, so each
  *     generation has its own role
- * @param statusToken the password of the status page and the metrics
+ * @param statusToken the password of the status page and the metrics; a routine rotation keeps it
  */
-public record Generation(CertifiedKey authority, String role, String password, String statusToken) {
+public record Generation(CertifiedKey root, CertifiedKey authority, String role, String password, String statusToken) {
     private static final Duration VALIDITY = Duration.ofDays(30 * 365);
     private static final int SCRAM_ITERATIONS = 4096;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -35,7 +37,17 @@ public record Generation(CertifiedKey authority, String role, String password, S
 
     /** Creates random credentials. Needs Bouncy Castle. */
     public static Generation create() throws IOException {
-        return new Generation(Certificates.authority(VALIDITY), "pgraft_member_" + random(4), random(24), random(16));
+        return create(Certificates.root(VALIDITY), random(16));
+    }
+
+    /** Creates new credentials for the members, and keeps those of the clients. Needs Bouncy Castle. */
+    public Generation renew() throws IOException {
+        return create(root, statusToken);
+    }
+
+    private static Generation create(CertifiedKey root, String statusToken) throws IOException {
+        return new Generation(
+                root, Certificates.authority(root, VALIDITY), "pgraft_member_" + random(4), random(24), statusToken);
     }
 
     /** Random bytes for secrets, as hexadecimal digits. */
@@ -45,8 +57,13 @@ public record Generation(CertifiedKey authority, String role, String password, S
         return HexFormat.of().formatHex(bytes);
     }
 
-    /** The password as PostgreSQL stores it (RFC 5803). The salt is the role, so all members have the same result. */
+    /** The password of the members as PostgreSQL stores it. */
     public String scramSecret() {
+        return scramSecret(role, password);
+    }
+
+    /** A random password as PostgreSQL stores it (RFC 5803). The salt is the role, so the result is repeatable. */
+    public static String scramSecret(String role, String password) {
         final byte[] salt = role.getBytes(StandardCharsets.US_ASCII);
         final Base64.Encoder base64 = Base64.getEncoder();
         try {

@@ -83,6 +83,8 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
         values.setProperty("step", Long.toString(step));
         for (int i = 0; i < accepted.size(); i++) {
             final Generation generation = accepted.get(i);
+            values.setProperty("root_certificate." + i, generation.root().certificate());
+            values.setProperty("root_key." + i, generation.root().key());
             values.setProperty("certificate." + i, generation.authority().certificate());
             values.setProperty("key." + i, generation.authority().key());
             values.setProperty("role." + i, generation.role());
@@ -110,6 +112,7 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
             for (int i = 0; i < (step % STEPS == 0 ? 1 : 2); i++) {
                 CertifiedKey.parse(value.apply("certificate." + i));
                 accepted.add(new Generation(
+                        new CertifiedKey(value.apply("root_certificate." + i), value.apply("root_key." + i)),
                         new CertifiedKey(value.apply("certificate." + i), value.apply("key." + i)),
                         value.apply("role." + i),
                         value.apply("password." + i),

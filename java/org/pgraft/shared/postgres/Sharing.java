@@ -34,8 +34,8 @@ public enum Sharing {
     port | listen_addresses | cluster_name | unix_socket_\\w+ | bonjour\\w* | recovery_min_apply_delay
     | (data|log)_directory | (config|hba|ident|hosts|external_pid)_file | krb_server_keyfile
     | dynamic_library_path | extension_(control_path|destdir) | ssl_\\w+_(file|dir) | ssl_passphrase_\\w+
-    | pgraft\\.(name | node_id | initial_cluster | \\w*(address|port|_file|_dir) | witness | failover_priority
-        | site | site_read_only | libjvm | jvm_options | tablespace_mapping | metrics_enabled)
+    | pgraft\\.(name | node_id | initial_cluster | (?!monitoring_)\\w*(address|port|_file|_dir) | witness
+        | failover_priority | site | site_read_only | libjvm | jvm_options | tablespace_mapping | metrics_enabled)
     """);
 
     /** With a wrong value, a server could not receive the correction. */

@@ -26,7 +26,7 @@ import org.pgraft.tool.cli.ToolException;
  * <p>If another user has started the tool, it runs the steps itself. Called by the main thread only.
  */
 public final class RootHelper {
-    /** The scope can contain a password, so it is not on the command line. */
+    /** The scope can contain the text of private files, so it is not on the command line. */
     private static final String SCOPE = "PGRAFT_HELPER_SCOPE";
 
     private static final int WORDS_MAX = 32;

@@ -2,19 +2,23 @@ package org.pgraft.tool.pooler;
 
 import java.io.IOException;
 import java.io.Reader;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.Collectors;
+import org.pgraft.pooler.ServerTls;
 import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.HostPort;
+import org.pgraft.tool.root.PoolerSteps;
 
-/** The configuration of the agent and of both PgBouncers. */
+/** The configuration of the agent and of the PgBouncers. */
 record PoolerFiles(Path directory) {
     private static final String NOTICE = "; Written by pgraft pooler setup. Put your own settings into local.ini.\n";
 
@@ -29,8 +33,9 @@ record PoolerFiles(Path directory) {
         return values;
     }
 
-    /** The files to write, by their names. */
-    Map<String, String> texts(PoolerOptions options, PoolerPrograms programs, String password) {
+    /** The files to write, by their names. They have {@link PoolerSteps#PASSWORD} in place of the password. */
+    Map<String, String> texts(PoolerOptions options, PoolerPrograms programs) {
+        final String password = PoolerSteps.PASSWORD;
         final Map<String, String> texts = new LinkedHashMap<>();
         texts.put("agent.conf", """
             # Written by pgraft pooler setup.
@@ -41,9 +46,9 @@ record PoolerFiles(Path directory) {
             database = %s
             user = %s
             password = %s
-            server_ca = %s
             port = %s
             read_port = %s
+            session_port = %s
             max_lag = %s
             """.formatted(
                         options.name,
@@ -55,20 +60,38 @@ record PoolerFiles(Path directory) {
                         options.database,
                         options.role(),
                         password,
-                        Objects.toString(options.serverCa, ""),
                         options.port,
                         options.readPort(),
+                        options.sessionPort(),
                         options.maxLag));
         texts.put("users.txt", "\"" + options.role() + "\" \"" + password + "\"\n");
         texts.put("common.ini", NOTICE + common(options, programs));
         if (!Files.exists(directory.resolve("local.ini"))) {
             texts.put(
                     "local.ini",
-                    "; Your settings of PgBouncer, for both ports. To apply them, run pgraft pooler reload.\n");
+                    "; Your settings of PgBouncer, for all ports. To apply them, run pgraft pooler reload.\n");
         }
         texts.put("writes.ini", pgBouncer("writes", options.port));
         texts.put("reads.ini", pgBouncer("reads", options.readPort()));
+        texts.put("sessions.ini", pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\n");
         return texts;
+    }
+
+    /** The copy of the root certificates of the cluster. */
+    Path authority() {
+        return directory.resolve("state").resolve("root.crt");
+    }
+
+    /** Root does not write these files, because their content comes from a server. */
+    void writeTls(ServerTls tls, Optional<String> roots) throws IOException {
+        if (roots.isPresent()) {
+            DurableFile.replace(authority(), roots.get().getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+        }
+        DurableFile.replace(tlsFile(), tls.text().getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+    }
+
+    private Path tlsFile() {
+        return directory.resolve("state").resolve(ServerTls.FILE);
     }
 
     /** The reasons for these values are in docs/how-to/pooler.md. */
@@ -92,10 +115,7 @@ record PoolerFiles(Path directory) {
                 "log_connections = 0",
                 "log_disconnections = 0",
                 "log_stats = 0",
-                "server_tls_sslmode = " + (options.serverCa == null ? "prefer" : "verify-full")));
-        if (options.serverCa != null) {
-            lines.add("server_tls_ca_file = " + options.serverCa);
-        }
+                "%include " + tlsFile()));
         if (options.cert != null) {
             lines.add("client_tls_sslmode = require");
             lines.add("client_tls_cert_file = " + options.cert);

@@ -4,11 +4,14 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.pooler.ServerTls;
 import org.pgraft.shared.credentials.Roles;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.sql.Endpoint;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -32,6 +35,12 @@ final class PoolerOptions {
             paramLabel = "PORT",
             description = "Port for reads from standbys. Default: the next one.")
     private Integer readPort;
+
+    @Option(
+            names = "--session-port",
+            paramLabel = "PORT",
+            description = "Port for sessions that keep their connection to the primary. Default: the one after that.")
+    private Integer sessionPort;
 
     @Option(
             names = "--max-lag",
@@ -60,11 +69,16 @@ final class PoolerOptions {
     @Option(
             names = "--server-ca",
             paramLabel = "FILE",
-            description = "Require TLS from the servers, and verify their certificates with this authority.")
+            description = "Verify the certificates and names of the servers with this authority. Default: that of"
+                    + " the cluster, if the servers use its certificates.")
     Path serverCa;
 
-    @Option(names = "--user", paramLabel = "NAME", description = "The superuser. Default: postgres.")
-    String user = "postgres";
+    @Option(
+            names = "--user",
+            paramLabel = "NAME",
+            description = "Log in as this superuser, instead of with a token. It asks for the password, or reads"
+                    + " PGPASSWORD.")
+    String user;
 
     @Option(
             names = "--database",
@@ -83,8 +97,8 @@ final class PoolerOptions {
     /** Completes and checks the values. */
     void check() throws IOException {
         addresses.forEach(Ports::server);
-        if (Ports.checked(port) == Ports.checked(readPort())) {
-            throw ToolException.usage("invalid port for reads: \"" + port + "\"", "Specify two different ports.");
+        if (ports().stream().map(Ports::checked).distinct().count() < ports().size()) {
+            throw ToolException.usage("invalid ports: " + ports(), "Specify three different ports.");
         }
         // The agent compares positions that the servers report once per second.
         if (maxLag < 3 || maxLag > 9999) {
@@ -133,6 +147,31 @@ final class PoolerOptions {
 
     int readPort() {
         return readPort == null ? port + 1 : readPort;
+    }
+
+    int sessionPort() {
+        return sessionPort == null ? readPort() + 1 : sessionPort;
+    }
+
+    List<Integer> ports() {
+        return List.of(port, readPort(), sessionPort());
+    }
+
+    /** What {@code --server-ca} asks for. */
+    ServerTls ownTls() {
+        return serverCa == null ? ServerTls.UNVERIFIED : ServerTls.byNames(serverCa);
+    }
+
+    /** A login on the first of these servers that answers, in the database of the agent. */
+    Endpoint at(List<HostPort> servers, Endpoint login) {
+        return login.with("dbname", database)
+                .with("host", servers.stream().map(HostPort::host).collect(Collectors.joining(",")))
+                .with(
+                        "port",
+                        servers.stream()
+                                .map(server -> Integer.toString(server.port()))
+                                .collect(Collectors.joining(",")))
+                .with("connect_timeout", 3);
     }
 
     /** The address of the pooler for clients on this machine. */

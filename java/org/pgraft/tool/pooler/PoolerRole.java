@@ -6,12 +6,14 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.pooler.ServerTls;
+import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.Roles;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -19,74 +21,35 @@ import org.pgraft.tool.sql.Session;
 /** The role with which the agent and PgBouncer log in on the servers. */
 record PoolerRole(PoolerOptions options, Endpoint defaults) {
     private static final Pattern NOT_ADMITTED = Pattern.compile("pg_hba.conf.*for host \"([^\"]+)\"");
-    /** Logs in on the primary as the superuser, and asks for the password if it is necessary. */
-    Session logIn() {
-        return logIn(endpoint(options.servers(), options.user).with("target_session_attrs", "primary"));
+
+    private static final String EARLIER_RULE =
+            "The first matching access rule applies. Move the line that admits this machine with pgraft config edit.";
+
+    /** How long a standby may take to apply the role and its access rule. */
+    private static final Duration PATIENCE = Duration.ofSeconds(5);
+
+    /** The same login, which verifies the server. */
+    static Endpoint with(ServerTls tls, Endpoint login) {
+        return tls.verifies() ? login.with("sslmode", tls.mode()).with("sslrootcert", tls.authority()) : login;
     }
 
-    private Session logIn(Endpoint primary) {
-        try {
-            return Session.open(primary);
-        } catch (ToolException e) {
-            if (e.getMessage().contains("hot standby mode")) {
-                return logInUpstream(primary).orElseThrow(() -> withRemedy(e));
-            }
-            if (!e.getMessage().contains("no password supplied")
-                    || !Terminal.exists()
-                    || primary.parameters().containsKey("password")) {
-                throw withRemedy(e);
-            }
-            return logIn(
-                    primary.with("password", Terminal.secret("Password of the role " + options.user, "PGPASSWORD")));
-        }
-    }
-
-    /** Logs in on the server from which one of the given standbys streams. Empty if that does not stream. */
-    private Optional<Session> logInUpstream(Endpoint given) {
-        try (Session standby = Session.open(given.with("target_session_attrs", "standby"))) {
-            return standby
-                    .rows("SELECT sender_host, sender_port FROM pg_stat_wal_receiver WHERE sender_port > 0")
-                    .stream()
-                    .findFirst()
-                    .map(sender -> Session.open(given.at(sender.text("sender_host"), (int) sender.number("sender_port"))
-                            .with("target_session_attrs", "primary")));
-        } catch (ToolException e) {
-            throw withRemedy(e);
-        }
-    }
-
-    private Endpoint endpoint(List<HostPort> servers, String user) {
-        final Endpoint endpoint = defaults.with("user", user)
-                .with("dbname", options.database)
-                .with("host", servers.stream().map(HostPort::host).collect(Collectors.joining(",")))
-                .with(
-                        "port",
-                        servers.stream()
-                                .map(server -> Integer.toString(server.port()))
-                                .collect(Collectors.joining(",")))
-                .with("connect_timeout", 3);
-        return options.serverCa == null
-                ? endpoint
-                : endpoint.with("sslmode", "verify-full").with("sslrootcert", options.serverCa);
-    }
-
-    private ToolException withRemedy(ToolException error) {
+    static ToolException withRemedy(ToolException error) {
         final String message = error.getMessage();
+        if (message.contains("pg_hba.conf rejects")) {
+            return ToolException.failed(message, EARLIER_RULE);
+        }
         final Matcher address = NOT_ADMITTED.matcher(message);
         if (address.find()) {
             return ToolException.failed(
                     message,
-                    "Admit this machine. On any server, run: pgraft config set --append pg_hba.conf='host all all "
+                    "Admit this machine. On any server, run: pgraft config set --append pg_hba.conf='"
+                            + (message.contains("SSL encryption") ? "hostssl" : "host") + " all all "
                             + address.group(1) + (address.group(1).contains(":") ? "/128" : "/32") + " scram-sha-256'");
         }
-        if (message.contains("password")) {
-            return ToolException.failed(
-                    message,
-                    "Enter the password, or set PGPASSWORD. If the role has none yet, run \\password " + options.user
-                            + " in psql on the primary. A sandbox has it in the file \"password\" of its directory.");
-        }
         return concernsTls(message)
-                ? ToolException.failed(message, "Check the certificates of the servers, and the file in --server-ca.")
+                ? ToolException.failed(
+                        message,
+                        "If servers have their own certificates, name a file with all authorities in --server-ca.")
                 : error.withHint(
                         "Check the addresses, and that the cluster has a primary: run pgraft doctor on a server.");
     }
@@ -95,16 +58,12 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
         return message.contains("SSL") || message.contains("certificate");
     }
 
-    void checkPrimary(Session primary) {
-        if (!primary.isSuperuser()) {
-            throw ToolException.failed(
-                    "the role " + options.user + " is not a superuser", "Name a superuser with --user.");
-        }
-        if (!primary.is("SELECT current_setting('pgraft.failover', true) = 'on'")) {
-            throw ToolException.failed(
-                    "the server does not run pgraft with failover",
-                    "Set up the servers first, with pgraft init and pgraft join.");
-        }
+    /** Whether the password of an earlier setup still works. A rotation after a break-in revokes it. */
+    boolean accepts(Session primary, String password) {
+        return primary.is(
+                "SELECT rolcanlogin AND rolpassword = $2 FROM pg_authid WHERE rolname = $1",
+                options.role(),
+                Generation.scramSecret(options.role(), password));
     }
 
     /** @param own whether an earlier setup on this machine has created the role */
@@ -127,7 +86,8 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
         Roles.POOLER_SETTINGS.forEach(setting -> primary.command("ALTER ROLE %I SET " + setting, role));
         // See check_password() in login.c.
         primary.rows("SET LOCAL application_name = 'pgraft pooler setup'");
-        primary.command("ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL 'infinity'", role, primary.scramSecret(password));
+        primary.command(
+                "ALTER ROLE %I LOGIN PASSWORD %L VALID UNTIL 'infinity'", role, Generation.scramSecret(role, password));
         primary.rows("COMMIT");
         // Any role can lock the privileges of a database, with a GRANT that has no effect.
         primary.attempt("GRANT CONNECT ON DATABASE %I TO %I", options.database, role)
@@ -145,56 +105,74 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
         Output.warn(message + "; repeat this command before you revoke this privilege from PUBLIC");
     }
 
-    /**
-     * A server that does not admit this machine would otherwise be noticed only after a failover.
-     *
-     * @return a note for each server that could not be checked
-     */
-    List<String> checkServers(String password) {
-        final List<String> notes = new ArrayList<>();
-        for (HostPort server : options.servers()) {
-            try {
-                Session.open(endpoint(List.of(server), options.role()).with("password", password))
-                        .close();
-            } catch (ToolException e) {
-                if (e.getMessage().contains("pg_hba.conf") || concernsTls(e.getMessage())) {
-                    throw withRemedy(e);
-                }
-                notes.add("Could not check " + server.host() + ": "
-                        + e.getMessage().replaceFirst("(?s)\n.*", ""));
-            }
-        }
-        return notes;
-    }
-
     /** The members that have data, as far as they respond. */
-    List<Row> members(Session primary) {
+    static List<Row> members(Session primary) {
         return primary.rows("SELECT host, port, site FROM pgraft_failover_status() WHERE port > 0 AND priority >= 0");
     }
 
+    static HostPort address(Row member) {
+        return new HostPort(member.text("host"), (int) member.number("port"));
+    }
+
+    /** The given addresses, and those that the agent will learn, unless the user has given one for each member. */
+    private List<HostPort> contacts(List<Row> members) {
+        return Stream.concat(
+                        options.servers().stream(),
+                        members.stream()
+                                .filter(member -> options.servers().size() < members.size())
+                                .map(PoolerRole::address))
+                .distinct()
+                .toList();
+    }
+
     /**
-     * Checks the addresses that the agent will learn, unless the user has given one for each member. A failure is not
-     * an error, because the members can have another network.
+     * A server that does not admit this machine would otherwise be noticed only after a failover. One that cannot be
+     * reached is not an error, because it can be down, and the members can have another network.
      *
-     * @return a note for each problem
+     * @return a note for each server that could not be checked
      */
-    List<String> checkMembers(List<Row> members, String password) {
+    List<String> check(List<Row> members, String password, ServerTls tls) throws InterruptedException {
+        final Endpoint login = with(tls, defaults.with("user", options.role()).with("password", password));
         final List<String> notes = new ArrayList<>();
-        for (Row member : members) {
-            final HostPort server = new HostPort(member.text("host"), (int) member.number("port"));
-            if (options.servers().size() < members.size() && !options.servers().contains(server)) {
-                try {
-                    Session.open(endpoint(List.of(server), options.role()).with("password", password))
-                            .close();
-                } catch (ToolException e) {
-                    notes.add("Could not check " + server.host() + ", which a failover can need: "
-                            + e.getMessage().replaceFirst("(?s)\n.*", ""));
-                }
+        final List<HostPort> contacts = contacts(members);
+        for (HostPort server : contacts) {
+            final Endpoint endpoint = options.at(List.of(server), login);
+            final Optional<ToolException> first = failure(endpoint);
+            // The server has answered, so it may only lag.
+            if (first.isPresent() && first.get().getMessage().contains(options.role())) {
+                Wait.until(PATIENCE, () -> failure(endpoint).isEmpty());
             }
+            first.flatMap(any -> failure(endpoint))
+                    .map(error -> note(server, error))
+                    .ifPresent(notes::add);
+        }
+        if (notes.size() == contacts.size()) {
+            throw ToolException.failed("no server accepts the role " + options.role(), EARLIER_RULE)
+                    .withDetail(String.join(" ", notes));
         }
         if (!options.site.isEmpty() && members.stream().noneMatch(member -> options.site.equals(member.text("site")))) {
             notes.add("No server responds at site " + options.site + ". Until one does, reads use other sites.");
         }
         return notes;
+    }
+
+    private static Optional<ToolException> failure(Endpoint endpoint) {
+        try {
+            Session.open(endpoint).close();
+            return Optional.empty();
+        } catch (ToolException e) {
+            return Optional.of(e);
+        }
+    }
+
+    private String note(HostPort server, ToolException error) {
+        final String message = error.getMessage();
+        final boolean given = options.servers().contains(server);
+        if (message.contains("certificate verify failed")
+                || (given && (message.contains("pg_hba.conf") || concernsTls(message)))) {
+            throw withRemedy(error);
+        }
+        return "Could not check " + server.host() + (given ? "" : ", which a failover can need") + ": "
+                + message.replaceFirst("(?s)\n.*", "");
     }
 }

@@ -11,8 +11,8 @@ import java.util.Optional;
 /** The working directory of the programs of a pooler, with a file {@code NAME.pid} for each. */
 record PoolerState(Path directory) {
     static final String AGENT = "agent";
-    static final List<String> PGBOUNCERS = List.of("writes", "reads");
-    static final List<String> PROGRAMS = List.of(AGENT, "writes", "reads");
+    static final List<String> PGBOUNCERS = List.of("writes", "reads", "sessions");
+    static final List<String> PROGRAMS = List.of(AGENT, "writes", "reads", "sessions");
 
     /** The file that the {@link Supervisor} locks. */
     FileChannel openLock() throws IOException {

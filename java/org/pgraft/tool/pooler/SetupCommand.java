@@ -8,16 +8,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.stream.Stream;
+import org.pgraft.pooler.ServerTls;
+import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.TimeLimit;
+import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.RootLogin;
+import org.pgraft.tool.network.Token;
+import org.pgraft.tool.network.TokenOption;
 import org.pgraft.tool.root.PoolerSteps;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
@@ -30,9 +37,8 @@ import picocli.CommandLine.Mixin;
         name = "setup",
         header = "Configure the pooler of this machine, and start its service.",
         description = {
-            "Creates a role for this machine, and the extension if it is missing. For this, it needs a"
-                    + " superuser with a password, and pg_hba.conf must admit this machine on all servers. It"
-                    + " asks for the password, or reads PGPASSWORD, and does not store it.",
+            "Asks for a token of pgraft init or pgraft token, and does not store it. Creates a role for this machine,"
+                    + " admits the machine with TLS, and fetches the authority that verifies the servers.",
             "Repeat the command to change the options; this restarts the service. It keeps local.ini, the file"
                     + " for your own settings of PgBouncer, and replaces the other files. The pooler forgets"
                     + " what it has learned about the cluster."
@@ -41,6 +47,9 @@ public final class SetupCommand implements Action {
 
     @Mixin
     private PoolerOptions options;
+
+    @Mixin
+    private TokenOption tokenOption;
 
     @Mixin
     private PoolerDirectory directory;
@@ -58,9 +67,8 @@ public final class SetupCommand implements Action {
         final Optional<PoolerService> service = directory.isDefault() ? PoolerService.find() : Optional.empty();
         final boolean replacesPgBouncer =
                 service.filter(PoolerService::replacesPgBouncer).isPresent();
-        final String password = earlier.getProperty("password", Generation.random(24));
-        PoolerSteps.allow(
-                directory.path(), service.isPresent(), replacesPgBouncer, files.texts(options, programs, password));
+        PoolerSteps.allow(directory.path(), service.isPresent(), replacesPgBouncer, files.texts(options, programs));
+        final Optional<Token> token = readToken();
         final Endpoint login = RootLogin.leaveRoot(List.of(new Endpoint(Map.of())), Optional.of(owner))
                 .get(0);
         checkTlsFiles(owner);
@@ -68,22 +76,33 @@ public final class SetupCommand implements Action {
             checkPorts(earlier);
         }
 
-        final List<String> changes = new ArrayList<>(List.of(
-                "create or update the role " + options.role(), "write the configuration to " + directory.path()));
-        service.ifPresent(found -> changes.addAll(found.changes()));
+        final SuperuserLogin superuser = new SuperuserLogin(options, login, token);
         final PoolerRole role = new PoolerRole(options, login);
         final List<Row> members;
-        try (Session primary = role.logIn()) {
-            role.checkPrimary(primary);
-            if (!confirmation.approve(out, changes, "Set up the pooler?")) {
+        final Optional<String> roots;
+        final String password;
+        try (Session primary = superuser.open(out)) {
+            roots = options.serverCa == null ? roots(primary) : Optional.empty();
+            if (token.isPresent() && options.serverCa == null && roots.isEmpty()) {
+                throw ToolException.failed(
+                        "the primary has its own certificate, which the pooler cannot verify",
+                        "Name the file with its authority in --server-ca.");
+            }
+            final List<String> rules = superuser.accessRules(primary);
+            if (!confirmation.approve(out, changes(rules, service), "Set up the pooler?")) {
                 return;
             }
-            role.create(primary, password, options.name.equals(earlier.getProperty("name")));
-            members = role.members(primary);
+            final boolean own = options.name.equals(earlier.getProperty("name"));
+            final String before = earlier.getProperty("password", "");
+            // A pooler that runs still needs its password if this command fails.
+            password = own && !before.isEmpty() && role.accepts(primary, before) ? before : Generation.random(24);
+            role.create(primary, password, own);
+            members = PoolerRole.members(primary);
+            admit(primary, rules, out);
         }
-        final List<String> notes = new ArrayList<>(role.checkServers(password));
-        notes.addAll(role.checkMembers(members, password));
-        RootHelper.call(PoolerSteps.WRITE);
+        final List<String> notes = check(role, members, password, roots);
+        RootHelper.call(PoolerSteps.WRITE, password);
+        files.writeTls(roots.isPresent() ? ServerTls.byCluster(files.authority()) : options.ownTls(), roots);
 
         if (!programs.preparesStatements()) {
             notes.add("PgBouncer " + programs.version()
@@ -98,6 +117,60 @@ public final class SetupCommand implements Action {
         start(out, service);
     }
 
+    private Optional<Token> readToken() throws IOException {
+        if (options.user != null && tokenOption.isGiven()) {
+            throw ToolException.usage("--user and --token-file cannot be used together", "Choose one of them.");
+        }
+        return options.user == null ? Optional.of(tokenOption.read()) : Optional.empty();
+    }
+
+    /** The root certificates of the cluster; empty if the primary has another certificate for its clients. */
+    private static Optional<String> roots(Session primary) {
+        final CredentialsDirectory credentials =
+                new CredentialsDirectory(Path.of(primary.text("SHOW pgraft.credentials_dir")));
+        final boolean used = primary.is(
+                "SELECT current_setting('ssl') = 'on' AND current_setting('ssl_cert_file') = $1",
+                credentials.certificate());
+        return used ? Optional.of(primary.text("SELECT pg_read_file($1)", credentials.root())) : Optional.empty();
+    }
+
+    private List<String> changes(List<String> rules, Optional<PoolerService> service) {
+        final List<String> changes = new ArrayList<>(List.of("create or update the role " + options.role()));
+        rules.forEach(rule -> changes.add("admit this machine on all servers, before their own rules: " + rule));
+        changes.add("write the configuration to " + directory.path());
+        service.ifPresent(found -> changes.addAll(found.changes()));
+        return changes;
+    }
+
+    private static void admit(Session primary, List<String> rules, Output out) {
+        if (!rules.isEmpty()) {
+            ClusterConfig.update(
+                    primary,
+                    TimeLimit.CHANGE,
+                    out,
+                    current ->
+                            Map.of(ClusterConfig.HBA, current.appended(ClusterConfig.HBA, String.join("\n", rules))));
+        }
+    }
+
+    /** Logs in as the pooler will, before its files change. Returns the notes for the user. */
+    private List<String> check(PoolerRole role, List<Row> members, String password, Optional<String> roots)
+            throws IOException, InterruptedException {
+        if (roots.isEmpty()) {
+            final List<String> notes = role.check(members, password, options.ownTls());
+            if (options.serverCa == null) {
+                notes.add("The pooler does not verify the servers. To change this, use --server-ca.");
+            }
+            return notes;
+        }
+        final Path copy = Files.createTempFile("pgraft-root", ".crt");
+        try {
+            return role.check(members, password, ServerTls.byCluster(Files.writeString(copy, roots.get())));
+        } finally {
+            Files.delete(copy);
+        }
+    }
+
     private void start(Output out, Optional<PoolerService> service) throws IOException, InterruptedException {
         if (service.isPresent()) {
             out.say("starting the service");
@@ -109,9 +182,12 @@ public final class SetupCommand implements Action {
         final String writes = HostPort.format(options.localAddress(), options.port);
         final String reads = HostPort.format(options.localAddress(), options.readPort());
         out.say("Connect to " + writes + " for the primary, and to " + reads + " for reads from standbys.");
+        final String sessions = HostPort.format(options.localAddress(), options.sessionPort());
+        out.say("For migrations and LISTEN, connect to " + sessions + ".");
         out.field("started", service.isPresent());
         out.field("writes", writes);
         out.field("reads", reads);
+        out.field("sessions", sessions);
     }
 
     /** PgBouncer refuses to run as root. */
@@ -135,12 +211,14 @@ public final class SetupCommand implements Action {
     }
 
     private void checkPorts(Properties earlier) {
-        final List<String> own = List.of(earlier.getProperty("port", ""), earlier.getProperty("read_port", ""));
-        for (int port : List.of(options.port, options.readPort())) {
+        final List<String> own = Stream.of("port", "read_port", "session_port")
+                .map(name -> earlier.getProperty(name, ""))
+                .toList();
+        for (int port : options.ports()) {
             if (!own.contains(Integer.toString(port)) && Ports.responds(options.localAddress(), port)) {
                 throw ToolException.failed(
                         "another program uses port " + port,
-                        "Stop it, or choose other ports with --port and --read-port.");
+                        "Stop it, or choose other ports with --port, --read-port and --session-port.");
             }
         }
     }

@@ -1,2 +1,2 @@
-/** Configures and runs two PgBouncers and their agent, which is in {@link org.pgraft.pooler}. */
+/** Configures and runs three PgBouncers and their agent, which is in {@link org.pgraft.pooler}. */
 package org.pgraft.tool.pooler;

@@ -18,11 +18,16 @@ import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 
 /**
- * Writes the configuration of a pooler, and starts its service. Requests have no arguments: all is decided before the
- * tool contacts a server. Only the author and the user of the pooler can read the files.
+ * Writes the configuration of a pooler, and starts its service. All except the password is decided before the tool
+ * contacts a server. Only the author and the user of the pooler can read the files.
  */
 public record PoolerSteps(Account user, List<String> scope) implements RootHelper.Steps {
+    /** The argument of this step is the password. */
     public static final String WRITE = "write the configuration";
+
+    /** Stands for the password in the files. No option can contain a tab. */
+    public static final String PASSWORD = "\tpassword\t";
+
     public static final String RESTART = "restart the pooler";
     public static final String UNIT = "pgraft-pooler.service";
     public static final String DEBIAN_UNIT = "pgbouncer.service";
@@ -37,8 +42,8 @@ public record PoolerSteps(Account user, List<String> scope) implements RootHelpe
 
     @Override
     public String run(String step, List<String> arguments) throws IOException, InterruptedException {
-        if (step.equals(WRITE)) {
-            write(Path.of(scope.get(0)), scope.listIterator(3));
+        if (step.equals(WRITE) && arguments.size() == 1 && arguments.get(0).matches("\\w{1,100}")) {
+            write(Path.of(scope.get(0)), scope.listIterator(3), arguments.get(0));
         } else if (step.equals(RESTART) && Boolean.parseBoolean(scope.get(1))) {
             restart(Boolean.parseBoolean(scope.get(2)));
         } else {
@@ -57,7 +62,7 @@ public record PoolerSteps(Account user, List<String> scope) implements RootHelpe
         }
     }
 
-    private void write(Path directory, Iterator<String> files) throws IOException {
+    private void write(Path directory, Iterator<String> files, String password) throws IOException {
         PathTrust.createDirectories(directory);
         checkPrivate(directory);
         final Path state = directory.resolve("state");
@@ -66,7 +71,7 @@ public record PoolerSteps(Account user, List<String> scope) implements RootHelpe
         }
         Files.setAttribute(state, "unix:uid", user.uid(), LinkOption.NOFOLLOW_LINKS);
         while (files.hasNext()) {
-            replace(directory, files.next(), files.next());
+            replace(directory, files.next(), files.next().replace(PASSWORD, password));
         }
     }
 

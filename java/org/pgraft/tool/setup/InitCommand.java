@@ -68,7 +68,7 @@ public final class InitCommand implements Action {
                 : machine.credentials().read();
 
         final Plan plan = new Plan();
-        final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
+        final Setup setup = new Setup(machine, service, node, shared);
         final TakeOver takeOver = new TakeOver(machine);
         final boolean share = !noShare && (isNew || takeOver.wasInterrupted());
         plan.addUnlisted(share ? takeOver::begin : takeOver::end);

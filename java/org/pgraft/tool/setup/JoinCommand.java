@@ -1,7 +1,6 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -16,15 +15,15 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
-import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.Member;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.config.ClusterConfig;
-import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.Addresses;
 import org.pgraft.tool.network.JoinConnections;
+import org.pgraft.tool.network.Token;
+import org.pgraft.tool.network.TokenOption;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -53,11 +52,8 @@ public final class JoinCommand implements Action {
     @Parameters(paramLabel = "HOST[:PORT]", description = "PostgreSQL server of any member, except a witness.")
     private String address;
 
-    @Option(
-            names = "--token-file",
-            paramLabel = "FILE",
-            description = "Read the token from this file; - is the standard input.")
-    private Path tokenFile;
+    @Mixin
+    private TokenOption tokenOption;
 
     @Option(names = "--witness", description = "This member only votes, and has no copy of the data.")
     private boolean witness;
@@ -83,15 +79,14 @@ public final class JoinCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         final HostPort contact = Ports.server(address);
-        // Only root may be able to read the file.
-        final Token token = Token.parse(readToken());
+        final Token token = tokenOption.read();
         final Machine machine = server.machine().settled();
         machine.refuseOwnSettings();
         final Service service = Service.of(machine.server());
         final SharedCredentials shared = fetchCredentials(token, contact, machine, out);
         // The token can expire during a long copy.
         final Endpoint login =
-                MemberRoles.login(shared.used().role(), shared.used().password());
+                Endpoint.ofMember(shared.used().role(), shared.used().password());
         final Primary primary = new Primary(List.of(login.at(contact.host(), contact.port())), login);
 
         final Optional<Node> earlier =
@@ -121,8 +116,7 @@ public final class JoinCommand implements Action {
             node = newNode(machine, shared.clusterId(), members, connections, primary);
             planReplacement(plan, members, primary);
         }
-        final Setup setup = new Setup(machine, service, node, shared, options.statusPage());
-        setup.addTo(plan, machine.configFiles(), out);
+        new Setup(machine, service, node, shared).addTo(plan, machine.configFiles(), out);
         if (!earlier.equals(Optional.of(node))) {
             plan.note("add " + node.name() + " to the cluster, as a "
                     + (node.witness() ? "witness" : "standby with a copy of the primary")
@@ -138,16 +132,6 @@ public final class JoinCommand implements Action {
         }
         if (plan.carryOut(out, confirmation, "Make these changes for " + node.name() + " at " + node.host() + "?")) {
             new Admission(machine, service, node, primary, out).run();
-            setup.showStatusPage(out);
-        }
-    }
-
-    private String readToken() throws IOException {
-        if (tokenFile == null) {
-            return Terminal.secret("Token", "--token-file");
-        }
-        try (InputStream in = tokenFile.toString().equals("-") ? System.in : PathTrust.open(tokenFile)) {
-            return new String(in.readNBytes(1000), StandardCharsets.US_ASCII);
         }
     }
 

@@ -112,7 +112,7 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     /** The login on the other members. */
     Endpoint login() throws IOException {
         final Generation used = credentials.read().used();
-        return MemberRoles.login(used.role(), used.password());
+        return Endpoint.ofMember(used.role(), used.password());
     }
 
     /** A witness or a stopped server cannot name the others. They probably use the same port. */

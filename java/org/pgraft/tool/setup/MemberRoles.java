@@ -12,6 +12,7 @@ import org.pgraft.shared.credentials.Roles;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -31,14 +32,6 @@ record MemberRoles(Session session) {
     SELECT pg_terminate_backend(pid, 2000) FROM pg_stat_activity LEFT JOIN pg_roles r ON r.oid = usesysid
      WHERE usesysid IS NOT NULL AND pid <> pg_backend_pid() AND (r.oid IS NULL OR starts_with(rolname, $1))
     """;
-
-    /** Complete it with {@link Endpoint#at}. */
-    static Endpoint login(String role, String password) {
-        return Endpoint.parse(Roles.SECURITY)
-                .with("dbname", "postgres")
-                .with("user", role)
-                .with("password", password);
-    }
 
     /** A role with CREATEROLE could have created the group, to admit itself from anywhere. */
     void checkGroup() {

@@ -147,7 +147,7 @@ public final class MoveCommand implements Action {
         if (machine.server().setting("pgraft.metrics_address").equals(old.host())) {
             config.setOwn("pgraft.metrics_address", node.host());
         }
-        new Setup(machine, service, node, machine.credentials().read(), false).addTo(plan, config, out);
+        new Setup(machine, service, node, machine.credentials().read()).addTo(plan, config, out);
         if (node.equals(old)) {
             plan.add("restart PostgreSQL", service::restart);
         }

@@ -27,11 +27,6 @@ final class NodeOptions {
     private Integer port;
 
     @Option(
-            names = "--status-page",
-            description = "Enable the status page, metrics and health checks, with TLS and a password.")
-    private boolean statusPage;
-
-    @Option(
             names = "--site",
             paramLabel = "SITE",
             description =
@@ -47,10 +42,6 @@ final class NodeOptions {
                     "Use at most 63 lower-case letters, digits, hyphens and underscores.");
         }
         return Optional.ofNullable(site);
-    }
-
-    boolean statusPage() {
-        return statusPage;
     }
 
     String name(Optional<String> earlier) throws IOException {

@@ -8,6 +8,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.pgraft.shared.credentials.CertifiedKey;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.tool.cli.Action;
@@ -19,23 +20,30 @@ import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.Member;
 import org.pgraft.tool.cluster.Member.State;
 import org.pgraft.tool.cluster.Members;
+import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 
 /** Takes the steps of {@link SharedCredentials}, each after all running members have taken the last one. */
 @Command(
         name = "rotate",
-        header = "Replace all credentials of the cluster, without an outage.",
-        description = "These are the certificate authority, the keys and certificates of the members, their role and"
-                + " password, and the password of the status page. All tokens are revoked. A member"
-                + " that is off returns with pgraft join and a new token. Run this command on a member"
-                + " that is not a witness, as root or as the user of its server.")
+        header = "Replace the credentials of the members, without an outage.",
+        description = "These are their authority, keys and certificates, and their role and password. All tokens are"
+                + " revoked. Poolers and monitoring continue. A member that is off returns with pgraft join and a new"
+                + " token. Run this command on a member that is not a witness, as root or as the user of its server.")
 public final class RotateCommand implements Action {
     /** A member that is just restarting must not be left out. */
     private static final Duration START = Duration.ofSeconds(15);
+
+    @Option(
+            names = "--break-in",
+            description = "Also replace the root authority and the password of the metrics, and revoke the roles of"
+                    + " the poolers. These clients fail until they are set up again.")
+    private boolean breakIn;
 
     @Mixin
     private ServerOption server;
@@ -73,20 +81,34 @@ public final class RotateCommand implements Action {
         checkFenced(members, off);
         checkSites(members, off);
 
+        final Clients clients = machine.primary().ask(Clients::of);
         final Plan plan = new Plan();
         plan.add("revoke all tokens", () -> MemberRoles.revoke(machine, role -> role.startsWith(Token.ROLE_PREFIX)));
         plan.add(
-                "replace the authority, the keys, the role of the members and the password of the status page",
+                "replace the authority, the keys and the role of the members"
+                        + (breakIn ? ", the root authority, and the password of the metrics" : ""),
                 () -> rotate(off, out));
+        if (breakIn) {
+            // Last, because a transaction of such a role can delay this step.
+            plan.add(
+                    "revoke the roles of the poolers: "
+                            + (clients.poolers().isEmpty() ? "there are none" : String.join(", ", clients.poolers())),
+                    () -> Clients.revokePoolers(machine));
+            plan.note("warning: poolers, monitoring and other clients with root.crt fail until they have new files");
+        }
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
         members.stream()
                 .filter(member -> member.is(State.COPYING))
                 .forEach(member -> plan.note("warning: " + member.name()
                         + " must begin its copy again; if pgraft join runs there, repeat it"));
+        final List<Generation> before = machine.credentials().read().accepted();
         if (plan.carryOut(out, confirmation, "Replace the credentials?")) {
             out.say("the members refuse the old credentials");
             out.field("left_out", off);
+            // This command can have completed an interrupted rotation after a break-in.
+            final CertifiedKey root = machine.credentials().read().used().root();
+            clients.report(out, before.stream().anyMatch(old -> !old.root().equals(root)), machine.credentials());
         }
     }
 
@@ -149,8 +171,9 @@ public final class RotateCommand implements Action {
         SharedCredentials shared = awaitAgreement(0, off);
         // An interrupted rotation is completed first. Its credentials can be old by now.
         final List<Generation> old = shared.accepted();
-        while (shared.isRotating() || old.contains(shared.used())) {
-            final SharedCredentials next = shared.next(Generation.create());
+        while (shared.isRotating() || isOld(shared.used(), old)) {
+            final SharedCredentials next =
+                    shared.next(breakIn ? Generation.create() : shared.used().renew());
             if (!next.used().equals(shared.used())) {
                 admit(next.used());
             }
@@ -161,6 +184,11 @@ public final class RotateCommand implements Action {
         final Set<String> current =
                 shared.accepted().stream().map(Generation::role).collect(Collectors.toSet());
         MemberRoles.revoke(machine, role -> !current.contains(role));
+    }
+
+    /** The result can also be that of another command, which has kept the root. */
+    private boolean isOld(Generation used, List<Generation> old) {
+        return old.stream().anyMatch(each -> breakIn ? each.root().equals(used.root()) : each.equals(used));
     }
 
     /** After a failover, the standbys need the role on the new primary. Commits may not wait for all of them. */

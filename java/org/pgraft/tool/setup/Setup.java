@@ -5,25 +5,21 @@ import java.nio.file.Files;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.ImageCertificate;
 import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.shared.os.DurableFile;
-import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.machine.LocalServer;
-import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Session;
 
 /** Plans what init, join and move have in common: the credentials, the settings, and the restart. */
-record Setup(Machine machine, Service service, Node node, SharedCredentials shared, boolean statusPage) {
-    private static final String METRICS_PORT = "9100";
-
+record Setup(Machine machine, Service service, Node node, SharedCredentials shared) {
     /**
      * Adds what is missing to a plan.
      *
@@ -79,9 +75,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
             return session.unfenced().is("""
     SELECT count(*) = 2 FROM pg_settings
      WHERE (name, setting) IN (('pgraft.cluster_id', $1), ('pgraft.node_id', $2))
-    """, node.clusterId(), node.id())
-                    && (!statusPage
-                            || session.text("SHOW pgraft.metrics_enabled").equals("on"));
+    """, node.clusterId(), node.id());
         } catch (ToolException e) {
             // For example, it replays a new copy.
             if (e.isTemporary()) {
@@ -100,9 +94,6 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         if (machine.node().isEmpty()) {
             settings.put("pgraft.tls_allowed_names", "");
             settings.put("pgraft.replication_options", credentials.replicationOptions());
-        }
-        if (statusPage) {
-            settings.putAll(statusPageSettings());
         }
         for (Map.Entry<String, String> setting : settings.entrySet()) {
             config.setOwn(setting.getKey(), setting.getValue());
@@ -129,46 +120,6 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         config.admitMembers();
     }
 
-    private Map<String, String> statusPageSettings() throws IOException, InterruptedException {
-        final Map<String, String> settings = new TreeMap<>(Map.of(
-                "pgraft.metrics_token_file", machine.credentials().statusToken().toString()));
-        // Load balancers may already use this port without TLS.
-        if (!machine.server().setting("pgraft.metrics_enabled").equals("on")) {
-            if (Ports.responds(node.host(), metricsPort())) {
-                throw ToolException.usage(
-                        "another program uses port " + metricsPort() + " of this machine",
-                        "Set pgraft.metrics_port to another port, and repeat the command.");
-            }
-            final String certificate = machine.credentials().certificate().toString();
-            settings.putAll(Map.of(
-                    "pgraft.metrics_enabled",
-                    "on",
-                    "pgraft.metrics_address",
-                    node.host(),
-                    "pgraft.metrics_tls_cert_file",
-                    certificate,
-                    "pgraft.metrics_tls_key_file",
-                    certificate));
-        }
-        return settings;
-    }
-
-    private int metricsPort() throws IOException, InterruptedException {
-        final String port = machine.server().setting("pgraft.metrics_port");
-        return Integer.parseInt(port.isEmpty() ? METRICS_PORT : port);
-    }
-
-    /** Prints the address of the status page, if it was requested. */
-    void showStatusPage(Output out) throws IOException, InterruptedException {
-        if (statusPage) {
-            final String scheme =
-                    machine.server().setting("pgraft.metrics_tls_cert_file").isEmpty() ? "http" : "https";
-            out.say("The status page, for any user with the password in "
-                    + machine.credentials().statusToken() + ":");
-            out.say("  " + scheme + "://" + HostPort.format(node.host(), metricsPort()) + "/status");
-        }
-    }
-
     /**
      * Waits for the primary, creates the extension and the role of the members, runs a last step, and prints a token.
      */
@@ -184,7 +135,6 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
                 + " is the primary");
         out.field("member", node.name());
         last.run();
-        showStatusPage(out);
         primary.ask(FaultTolerance::of).report(out);
         TokenCommand.create(primary, Token.DEFAULT_VALIDITY, out);
     }

@@ -14,6 +14,7 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Row;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,9 +23,9 @@ import picocli.CommandLine.Option;
 /** Creates, lists and revokes tokens. */
 @Command(
         name = "token",
-        header = "Print a new token for pgraft join, or list or revoke tokens.",
-        description = "A token admits any number of servers until it expires or is revoked. It gives access to all"
-                + " data. Run this command on a member, as root or as the user of its server.")
+        header = "Print a new token for a server or a pooler, or list or revoke tokens.",
+        description = "A token admits any number of servers and poolers until it expires or is revoked. It gives"
+                + " access to all data. Run this command on a member, as root or as the user of its server.")
 public final class TokenCommand implements Action {
     @Option(
             names = "--valid",
@@ -86,7 +87,7 @@ public final class TokenCommand implements Action {
                     "there is no token " + id, "It may be revoked already. See pgraft token --list.");
         }
         out.say("revoked " + count + (count == 1 ? " token" : " tokens")
-                + "; if somebody else may have used one, also run pgraft rotate");
+                + "; if somebody else may have used one, also run pgraft rotate --break-in");
         out.field("revoked", count);
     }
 

@@ -6,6 +6,7 @@ import com.sun.jna.ptr.PointerByReference;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import org.pgraft.shared.credentials.Roles;
 import org.pgraft.tool.cli.ToolException;
 
 /** Connection parameters. libpq takes missing ones from the environment, a service and the password file. */
@@ -55,6 +56,14 @@ public record Endpoint(Map<String, String> parameters) {
     /** The database {@code postgres} of a server. The host can be the directory of its socket. */
     public static Endpoint of(String host, int port, String user) {
         return new Endpoint(Map.of("dbname", "postgres", "user", user)).at(host, port);
+    }
+
+    /** The login of a member or a token. Complete it with {@link #at}. */
+    public static Endpoint ofMember(String role, String password) {
+        return parse(Roles.SECURITY)
+                .with("dbname", "postgres")
+                .with("user", role)
+                .with("password", password);
     }
 
     public Endpoint with(String name, Object value) {

@@ -83,9 +83,9 @@ public final class CertificateWatch {
         return version == null ? List.of() : version.getValue();
     }
 
-    /** The metrics port uses this certificate from now on. */
-    void metricsUse(Expiry expiry) {
-        metrics = List.of(expiry);
+    /** The metrics port uses this certificate from now on, or none. */
+    void metricsUse(Optional<Expiry> expiry) {
+        metrics = expiry.stream().toList();
     }
 
     /** The certificate or revocation list that expires first; empty without TLS. */

@@ -80,7 +80,7 @@ public final class HttpPages implements AutoCloseable {
                     ? new HttpsCertificate(
                             settings.certificate().orElseThrow(), settings.key().orElseThrow())
                     : null;
-            Optional.ofNullable(certificate).map(HttpsCertificate::expiry).ifPresent(certificates::metricsUse);
+            certificates.metricsUse(Optional.ofNullable(certificate).map(HttpsCertificate::expiry));
             readToken(settings);
             server = new MetricsServer(
                     new MetricsServer.Access(
@@ -112,24 +112,28 @@ public final class HttpPages implements AutoCloseable {
 
     /**
      * Reloads the certificate and the token. If one of them is invalid, the previous one stays in use. If the pages
-     * could not be opened before, the next round tries again. Turning TLS on or off requires a restart.
+     * could not be opened before, or need another port or protocol, the next round opens them.
      */
     public void reload(MetricsSettings changed, Reload reload) {
-        settings = changed;
-        if (server == null) {
-            tried = false;
-            return;
+        if (!changed.hasSamePort(settings)) {
+            close();
         }
-        reload.apply(() -> readCertificate(changed));
-        reload.apply(() -> readToken(changed));
+        settings = changed;
+        if (server != null) {
+            reload.apply(() -> readCertificate(changed));
+        }
+        if (server != null) {
+            reload.apply(() -> readToken(changed));
+        }
+        tried = server != null;
     }
 
     private void readCertificate(MetricsSettings now) throws ConfigException {
         if (now.isEncrypted() != (certificate != null)) {
-            LOG.warn("the metrics page stays {} TLS until the server restarts", certificate == null ? "without" : "on");
+            close();
         } else if (certificate != null) {
             certificate.reload(now.certificate().orElseThrow(), now.key().orElseThrow());
-            certificates.metricsUse(certificate.expiry());
+            certificates.metricsUse(Optional.of(certificate.expiry()));
         }
     }
 
@@ -171,6 +175,8 @@ public final class HttpPages implements AutoCloseable {
     public void close() {
         final MetricsServer open = server;
         if (open != null) {
+            server = null;
+            certificates.metricsUse(Optional.empty());
             open.close();
         }
     }

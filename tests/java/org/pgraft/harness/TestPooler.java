@@ -22,6 +22,7 @@ public final class TestPooler implements AutoCloseable {
     private final NodeHost host;
     private final String directory;
     private final String name;
+    private final int sessionPort = Ports.take();
     private boolean preparesStatements;
 
     /** Empty for the addresses of all servers. */
@@ -50,6 +51,11 @@ public final class TestPooler implements AutoCloseable {
                     .orFail("sed");
             node.reload();
         }
+        return withoutAccess(cluster);
+    }
+
+    /** As above, but does not change the access rules. */
+    public static TestPooler withoutAccess(FailoverCluster cluster) throws Exception {
         try (Session session = cluster.connect()) {
             session.run("DROP SCHEMA IF EXISTS app CASCADE");
             session.run("DROP ROLE IF EXISTS app");
@@ -104,8 +110,13 @@ public final class TestPooler implements AutoCloseable {
                 "--port",
                 Integer.toString(host.serverPort()),
                 "--read-port",
-                Integer.toString(host.raftPort())));
+                Integer.toString(host.raftPort()),
+                "--session-port",
+                Integer.toString(sessionPort)));
         command.addAll(List.of(options));
+        if (!command.contains("--user") && !command.contains("--token-file")) {
+            command.addAll(List.of("--user", "postgres"));
+        }
         command.addAll(
                 addresses.isEmpty()
                         ? cluster.nodes().stream()
@@ -198,6 +209,11 @@ public final class TestPooler implements AutoCloseable {
         return connect(host.raftPort(), "app", PASSWORD, "postgres");
     }
 
+    /** Connects as the application to the port with session pooling. */
+    public Session connectForSession() throws SQLException {
+        return connect(sessionPort, "app", PASSWORD, "postgres");
+    }
+
     public boolean readsFromStandby() throws SQLException {
         try (Session session = connectForReads()) {
             return session.truth("SELECT pg_is_in_recovery()");
@@ -225,8 +241,8 @@ public final class TestPooler implements AutoCloseable {
     }
 
     /**
-     * Sends a signal to {@code agent}, to the PgBouncer {@code writes} or {@code reads}, or to {@code run}, which has
-     * started them.
+     * Sends a signal to {@code agent}, to the PgBouncer {@code writes}, {@code reads} or {@code sessions}, or to
+     * {@code run}, which has started them.
      */
     public void signal(String program, String signal) {
         host.run("bash", "-c", "kill -$1 $(cat \"$2\")", "bash", signal, directory + "/state/" + program + ".pid")
@@ -255,10 +271,21 @@ public final class TestPooler implements AutoCloseable {
                 host.run("grep", "-cF", text, directory + ".log").text().strip());
     }
 
-    /** Stops the pooler, if it runs, and the drivers that a failed test has left. */
+    /** The number of messages of the PgBouncer {@code writes} that begin with this text. */
+    public int loggedForWrites(String text) {
+        return logged(
+                "[" + host.run("cat", directory + "/state/writes.pid").text().strip() + "] LOG " + text);
+    }
+
+    /** Also stops the drivers that a failed test has left. */
     @Override
     public void close() {
         DriverLoad.stop(host);
+        stop();
+    }
+
+    /** Stops the pooler, if it runs. */
+    public void stop() {
         host.run(
                         "bash",
                         "-c",

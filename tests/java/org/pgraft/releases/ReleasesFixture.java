@@ -176,7 +176,7 @@ abstract class ReleasesFixture {
         primary().sql(SCHEMA);
         String servers =
                 primary().sql("SELECT string_agg(name, ' ') FROM pgraft_failover_status() WHERE role <> 'witness'");
-        app.root("PGPASSWORD=secret pgraft pooler setup --yes " + servers);
+        app.root("PGPASSWORD=secret pgraft pooler setup --yes --user postgres " + servers);
     }
 
     static void await(String what, Callable<String> probe, String expected) throws InterruptedException {

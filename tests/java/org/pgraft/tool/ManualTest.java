@@ -58,7 +58,7 @@ final class ManualTest {
         assertEquals(List.of("start", "stop", "status"), complete("pgraft sandbox st"));
         assertEquals(List.of("--json"), complete("pgraft status --j"));
         assertEquals(List.of("fast", "immediate", "smart"), complete("pgraft sandbox stop --mode "));
-        assertEquals(List.of("--server-ca"), complete("pgraft pooler setup 10.0.0.1 --se"));
+        assertEquals(List.of("--server-ca"), complete("pgraft pooler setup 10.0.0.1 --ser"));
         assertEquals(List.of("n1", "n12"), complete("pgraft sandbox stop" + dir + " n"));
         assertEquals(List.of("n12"), complete("pgraft remove" + dir + " n12"));
         assertEquals(List.of(), complete("pgraft remove" + dir + " n1 n"), "remove takes one node");

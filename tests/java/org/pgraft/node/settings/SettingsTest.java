@@ -75,6 +75,22 @@ final class SettingsTest {
     }
 
     @Test
+    void when_monitoring_is_on_then_it_uses_the_credentials_unless_the_member_has_its_own_port() throws Exception {
+        final MetricsSettings shared = settings("monitoring_port=9101", "credentials_dir=/c", "allow_insecure=on")
+                .metrics();
+        assertTrue(shared.enabled() && shared.isEncrypted());
+        assertEquals(9101, shared.port());
+        assertEquals(Optional.of(Path.of("/c/status-token")), shared.token());
+
+        assertFalse(settings("monitoring_port=9101").metrics().enabled(), "never without TLS and a token");
+        assertEquals(
+                9100,
+                settings("monitoring_port=9101", "credentials_dir=/c", "allow_insecure=on", "metrics_enabled=on")
+                        .metrics()
+                        .port());
+    }
+
+    @Test
     void when_the_name_is_in_initial_cluster_then_id_and_address_come_from_there() throws Exception {
         final Settings settings = settings("name=n2", THREE, "listen_address=0.0.0.0");
 

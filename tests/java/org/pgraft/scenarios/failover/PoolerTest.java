@@ -32,6 +32,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.scenarios.Step;
+import org.postgresql.PGConnection;
 
 /** Applications use PgBouncer and its agent, while the primary changes. */
 final class PoolerTest extends ClusterTest {
@@ -208,14 +209,61 @@ final class PoolerTest extends ClusterTest {
             cluster.kill(old);
             Future<Void> waiting = insert(early, "early");
             pooler.await("PgBouncer tries to log in", () -> pooler.logged("connect failed") > 0);
-            int resumed = pooler.logged("RESUME command");
+            int resumed = pooler.loggedForWrites("RESUME command");
             pooler.signal("agent", "CONT");
-            pooler.await("the pause ends", () -> pooler.logged("RESUME command") > resumed);
+            pooler.await("the pause ends", () -> pooler.loggedForWrites("RESUME command") > resumed);
             late.run("INSERT INTO item VALUES ('late')");
             waiting.get();
         } finally {
             delayLogins("0");
         }
+    }
+
+    @Test
+    void when_the_primary_hands_over_then_sessions_with_state_end_and_do_not_delay_it() throws Exception {
+        long waits = old.logged(NOT_READY);
+        try (Session session = pooler.connectForSession()) {
+            session.run("LISTEN orders");
+            session.run("CREATE TEMPORARY TABLE draft (name text)");
+            try (Session other = pooler.connectForSession()) {
+                assertEquals(0, other.number("SELECT count(*) FROM pg_listening_channels()"));
+            }
+            assertEquals("orders", session.text("SELECT pg_listening_channels()"));
+            session.run("BEGIN; INSERT INTO draft VALUES ('open')");
+
+            // Not even a PgBouncer that hangs matters.
+            pooler.signal("sessions", "STOP");
+            old.text("SELECT pgraft_switchover()");
+            Await.until("another server is the primary", () -> !old.equals(cluster.primary()));
+            pooler.signal("sessions", "CONT");
+
+            assertEquals(waits, old.logged(NOT_READY));
+            assertThrows(SQLException.class, () -> session.run("COMMIT"));
+        }
+        pooler.await("a new session writes", () -> {
+            try (Session session = pooler.connectForSession()) {
+                session.run("INSERT INTO item VALUES ('later')");
+                return true;
+            }
+        });
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_primary_freezes_then_a_session_that_listens_ends_after_the_failover() throws Exception {
+        try (Session session = pooler.connectForSession()) {
+            session.run("LISTEN orders");
+            cluster.pause(old);
+            // A listener sends nothing, so it has no timeout.
+            assertThrows(
+                    SQLException.class,
+                    () -> session.connection().unwrap(PGConnection.class).getNotifications(60_000));
+        }
+        pooler.await("a new session works", () -> {
+            try (Session session = pooler.connectForSession()) {
+                return !session.truth("SELECT pg_is_in_recovery()");
+            }
+        });
     }
 
     private void delayLogins(String seconds) {

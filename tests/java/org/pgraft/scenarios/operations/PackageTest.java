@@ -47,7 +47,8 @@ final class PackageTest extends PackageFixture {
                 root(machine, "find /usr/lib /usr/share -type f -name postgres -o -name pgraft.so -o -name 'bcprov*'"),
                 "the pooler needs no server");
         assertTrue(
-                root(machine, "pgraft pooler setup localhost 2>&1 || true").contains("Connection refused"),
+                root(machine, "pgraft pooler setup --user postgres localhost 2>&1 || true")
+                        .contains("Connection refused"),
                 "setup finds its programs");
         assertTrue(root(machine, "pgraft init 2>&1 || true").contains("is not part of the package pgraft-pooler"));
 
@@ -333,6 +334,8 @@ final class PackageTest extends PackageFixture {
         assertFalse(root(first, "pgraft init --yes").contains("restart"), "a repetition needs no restart");
         assertFalse(root(machines.get(1), join).contains("restart"), "a repetition needs no restart");
 
+        connectApplication(first, machines.get(1));
+
         sql(first, "CREATE TABLE orders AS SELECT 'tent' AS item");
         String lost = sql(machines.get(2), "SHOW pgraft.name");
         machines.get(2).stop();
@@ -377,6 +380,27 @@ final class PackageTest extends PackageFixture {
         root(machines.get(2), join);
         awaitStandbys(machines.get(0));
         return join;
+    }
+
+    /** The last steps of the README. The machine of the application has the token, and the package of the pooler. */
+    private static void connectApplication(GenericContainer<?> primary, GenericContainer<?> machine) throws Exception {
+        root(
+                primary,
+                "runuser -u postgres -- psql -c \"CREATE ROLE app LOGIN PASSWORD 'change-me'\""
+                        + " -c \"CREATE DATABASE app OWNER app\"");
+        // Only the image has this directory before the setup.
+        root(machine, "rmdir /etc/pgraft-pooler");
+        String output = root(
+                machine,
+                "pgraft pooler setup " + sql(primary, "SHOW pgraft.address") + " --yes --token-file /root/token");
+        assertFalse(output.contains("does not verify"), output);
+        // The containers have no systemd.
+        root(machine, "setsid pgraft pooler run >/root/pooler.log 2>&1 &");
+        String query = "SELECT ssl AND NOT pg_is_in_recovery() FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
+        Await.value(
+                "the application is connected",
+                () -> root(machine, "psql postgresql://app:change-me@localhost:6432/app -XAtc '" + query + "'"),
+                "t"::equals);
     }
 
     private static void awaitStandbys(GenericContainer<?> machine) throws Exception {

@@ -90,7 +90,7 @@ final class PoolerSetupTest extends ClusterTest {
             try (Session session = pooler.connect()) {
                 session.run("BEGIN");
                 pooler.signal("run", "TERM");
-                pooler.await("both PgBouncers stop", () -> pooler.logged("got SIGINT") == 2);
+                pooler.await("all PgBouncers stop", () -> pooler.logged("got SIGINT") == 3);
                 session.run("COMMIT");
             }
             pooler.await(

@@ -93,10 +93,9 @@ final class RotateTest extends MachinesFixture {
     @Test
     void when_a_certificate_expires_soon_or_has_expired_then_the_member_renews_it() throws Exception {
         int port = Ports.take();
-        n1.set("pgraft.metrics_port", Integer.toString(port));
-        n1.reload();
+        init();
         assertContains(
-                pgraft(n1, "init", "--yes", "--status-page"),
+                pgraft(n1, "monitoring", "on", "--port=" + port),
                 "https://" + n1.host().address() + ":" + port + "/status");
 
         installCertificate(Duration.ofDays(10));

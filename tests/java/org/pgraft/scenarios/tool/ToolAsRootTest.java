@@ -73,7 +73,8 @@ final class ToolAsRootTest {
 
     @Test
     void when_root_sets_up_the_pooler_then_it_connects_as_postgres() throws Exception {
-        assertLogsInAs("postgres", "postgres", "pgraft pooler setup --dir pooler --port 1 127.0.0.1:$port");
+        assertLogsInAs(
+                "postgres", "postgres", "pgraft pooler setup --user postgres --dir pooler --port 1 127.0.0.1:$port");
     }
 
     @Test

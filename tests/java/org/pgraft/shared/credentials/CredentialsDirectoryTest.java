@@ -39,7 +39,9 @@ final class CredentialsDirectoryTest {
                         "-attime",
                         Long.toString(there),
                         "-CAfile",
-                        credentials.authorities().toString(),
+                        credentials.root().toString(),
+                        "-untrusted",
+                        credentials.certificate().toString(),
                         credentials.certificate().toString()))
                 .orFail("openssl verify");
     }

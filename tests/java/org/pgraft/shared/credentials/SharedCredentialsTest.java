@@ -55,7 +55,12 @@ final class SharedCredentialsTest {
     }
 
     private static Generation generation(Random random) {
-        return new Generation(new CertifiedKey("", ""), "role" + random.nextInt(Integer.MAX_VALUE), "password", "");
+        return new Generation(
+                new CertifiedKey("", ""),
+                new CertifiedKey("", ""),
+                "role" + random.nextInt(Integer.MAX_VALUE),
+                "password",
+                "");
     }
 
     @Test

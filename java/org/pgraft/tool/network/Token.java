@@ -1,4 +1,4 @@
-package org.pgraft.tool.setup;
+package org.pgraft.tool.network;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -12,24 +12,26 @@ import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 
 /**
- * Admits servers to a cluster. A token is the name and the password of a role that expires. So PostgreSQL checks it,
- * with SCRAM and channel binding (RFC 5802): both sides prove that they know it, it is never sent, and a recorded or
- * relayed login is useless.
+ * Admits servers and poolers to a cluster. A token is the name and the password of a role that expires. So PostgreSQL
+ * checks it, with SCRAM and channel binding (RFC 5802): both sides prove that they know it, it is never sent, and a
+ * recorded or relayed login is useless.
  *
  * @param expiry only explains a refusal; the server has its own copy
  */
-record Token(String id, String secret, Instant expiry) {
-    static final String ROLE_PREFIX = "pgraft_token_";
-    static final Duration DEFAULT_VALIDITY = Duration.ofDays(1);
-    static final String NEW_ONE = "Run pgraft token on a member to get a new one.";
+public record Token(String id, String secret, Instant expiry) {
+    public static final String ROLE_PREFIX = "pgraft_token_";
+    public static final Duration DEFAULT_VALIDITY = Duration.ofDays(1);
+    public static final String NEW_ONE = "Run pgraft token on a member to get a new one.";
 
     private static final Pattern FORMAT =
             Pattern.compile("([0-9a-f]{8})\\.([0-9a-f]{32})\\.([0-9a-f]{8,10})[0-9a-f]{4}");
 
-    static Token parse(String text) {
+    /** @throws ToolException if the text is not one of {@link #text} */
+    public static Token parse(String text) {
         final Matcher parts = FORMAT.matcher(text.strip());
         if (parts.matches()) {
             final Token token = new Token(
@@ -43,12 +45,17 @@ record Token(String id, String secret, Instant expiry) {
                 "Copy the whole line that pgraft init or pgraft token has printed.");
     }
 
-    String role() {
+    public String role() {
         return ROLE_PREFIX + id;
     }
 
+    /** Complete it with {@link Endpoint#at}. */
+    public Endpoint login() {
+        return Endpoint.ofMember(role(), secret);
+    }
+
     /** The form for people. It ends with a checksum. */
-    String text() {
+    public String text() {
         final String parts = id + "." + secret + "." + Long.toHexString(expiry.getEpochSecond());
         final CRC32C checksum = new CRC32C();
         checksum.update(parts.getBytes(StandardCharsets.US_ASCII));
@@ -56,7 +63,7 @@ record Token(String id, String secret, Instant expiry) {
     }
 
     /** Logs in to a member, which may be restarting. */
-    Session logIn(HostPort member, Output out) throws InterruptedException {
+    public Session logIn(HostPort member, Output out) throws InterruptedException {
         return Wait.value(Duration.ofSeconds(15), () -> {
                     try {
                         return Optional.of(logIn(member.host(), member.port()));
@@ -72,7 +79,7 @@ record Token(String id, String secret, Instant expiry) {
 
     private Session logIn(String host, int port) {
         try {
-            return Session.open(MemberRoles.login(role(), secret).at(host, port));
+            return Session.open(login().at(host, port));
         } catch (ToolException e) {
             final String cause = e.getMessage();
             if (cause.contains(role())) {
@@ -103,10 +110,12 @@ record Token(String id, String secret, Instant expiry) {
     }
 
     /** Prints the token, and the command that uses it. */
-    void show(Output out, String address) {
+    public void show(Output out, String address) {
         out.say("To add a server, run on its machine:");
         out.say("  pgraft join " + address);
-        out.say("It asks for this token, which gives access to all data until " + expiry + ":");
+        out.say("To connect an application, run on its machine:");
+        out.say("  pgraft pooler setup " + address);
+        out.say("Both ask for this token, which gives access to all data until " + expiry + ":");
         out.say("  " + text());
         out.field("address", address);
         out.field("token", text());

@@ -1,0 +1,61 @@
+package org.pgraft.pooler;
+
+import java.util.List;
+import java.util.concurrent.Semaphore;
+
+/**
+ * Makes the PgBouncer with session pooling follow the primary. No server waits for its sessions; they end when there is
+ * another primary. It has a separate thread, so that it cannot delay the other ports either.
+ *
+ * <p>Threads: only that in {@link #run} uses the PgBouncer. One other thread at a time calls the other methods.
+ */
+final class SessionPort {
+    private final PgBouncer pooler;
+    private final Semaphore changes = new Semaphore(0);
+    private volatile Route route;
+    private List<Address> servers;
+    private long primaries;
+
+    /** @param primaries counts the changes of the primary, because the thread can skip routes */
+    private record Route(List<Address> servers, long primaries) {}
+
+    SessionPort(PgBouncer pooler) {
+        this.pooler = pooler;
+        this.servers = pooler.servers();
+    }
+
+    /** The last servers that sessions were sent to. */
+    List<Address> servers() {
+        return servers;
+    }
+
+    /**
+     * Sends new sessions to these servers, or holds them back if there is none. Does not block.
+     *
+     * @param otherPrimary whether they replace the primary, so that open sessions must end
+     */
+    void follow(List<Address> next, boolean otherPrimary) {
+        if (!next.isEmpty() && !next.equals(servers)) {
+            servers = next;
+            primaries += otherPrimary ? 1 : 0;
+        }
+        route = new Route(next, primaries);
+        changes.release();
+    }
+
+    /** Never returns. */
+    void run() throws InterruptedException {
+        long ended = 0;
+        while (true) {
+            changes.acquire();
+            changes.drainPermits();
+            final Route wanted = route;
+            final boolean replaced = wanted.primaries() != ended;
+            pooler.follow(wanted.servers(), false, replaced);
+            if (replaced && pooler.endObsoleteSessions()) {
+                ended = wanted.primaries();
+            }
+            wanted.servers().forEach(pooler::endRefusedWaits);
+        }
+    }
+}
