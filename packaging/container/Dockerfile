@@ -5,24 +5,39 @@
 #
 # BASE must be the distribution on which the packages were built. See docs/how-to/containers.md.
 ARG BASE=debian:trixie
-FROM ${BASE}
-# The release for new data directories. For a major upgrade, the context has the packages of two releases.
-ARG PG=17
+FROM ${BASE} AS installed
 
 COPY postgresql-*-pgraft_*.deb pgraft-pooler_*.deb /tmp/
+# Any user id must be able to create its files in the volumes.
 RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb \
- && install -d -o postgres -g postgres /etc/pgraft-pooler /var/lib/pgraft-certificates \
- && rm -rf /tmp/*.deb /var/lib/apt/lists/*
+    libnss-wrapper pgbackrest tini \
+ && install -d -o postgres -g postgres /etc/pgraft-pooler \
+ && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/lib/pgraft-certificates /run/postgresql
+
+# Without LLVM, PostgreSQL runs all queries without JIT.
+RUN apt-get clean \
+ && rm -rf /tmp/*.deb /var/lib/apt/lists/* \
+    /usr/lib/postgresql/*/lib/bitcode /usr/lib/postgresql/*/lib/llvmjit* /usr/lib/*/libLLVM* /usr/lib/*/libz3.so* \
+    /usr/lib/jvm/*/lib/server/classes_nocoops.jsa /usr/share/locale/*/ \
+ && find /usr/share/doc /usr/share/man -type f ! -name copyright -delete
 COPY entrypoint /usr/local/bin/pgraft-entrypoint
 
-# The volume contains both PGDATA and the pgraft directory next to it.
-ENV LC_ALL=C.UTF-8 PATH=/usr/lib/postgresql/${PG}/bin:$PATH PGDATA=/var/lib/postgresql/data
+# A copy, because deleted files would stay in the layers above.
+FROM scratch
+COPY --from=installed / /
+# The release for new data directories. For a major upgrade, the context has the packages of two releases.
+ARG PG=17
+
+# The volume contains both PGDATA and the pgraft directory next to it. PGUSER is for user ids without a name.
+ENV LC_ALL=C.UTF-8 PGDATA=/var/lib/postgresql/data PGUSER=postgres \
+    PATH=/usr/lib/postgresql/${PG}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 VOLUME /var/lib/postgresql
 USER postgres
-EXPOSE 5432 6432 6433 7001
+EXPOSE 5432 6432 6433 6434 7001
 # fast shutdown, which transfers leadership
 STOPSIGNAL SIGINT
-ENTRYPOINT ["pgraft-entrypoint"]
+# As process 1, PostgreSQL would take the failure of any orphaned process for a crash.
+ENTRYPOINT ["tini", "-s", "--", "pgraft-entrypoint"]

@@ -2,8 +2,6 @@
 x-member: &member
   image: pgraft
   restart: on-failure
-  # pgraft.role_command does not run if PostgreSQL is process 1
-  init: true
   # time to hand over to another member
   stop_grace_period: 1m
   environment: &environment
@@ -41,7 +39,7 @@ services:
       -c pgraft.failover=on -c pgraft.cluster_id=orders -c pgraft.name=n3
       -c pgraft.initial_cluster=n1=n1:7001,n2=n2:7001,n3=n3:7001
       -c pgraft.listen_address=*
-  # Applications connect to pooler:6432 for the primary, and to pooler:6433 for reads from standbys.
+  # Applications connect to pooler:6432 for the primary, to pooler:6433 for reads, and to pooler:6434 for sessions.
   pooler:
     image: pgraft
     restart: on-failure

@@ -28,15 +28,24 @@ public record LocalServer(Path data, Path config) {
     /**
      * Gives up root before any file of a server is read. So the content of no file chooses the user.
      *
-     * @param pgdata the data directory; null for the usual user of servers
+     * @param pgdata the data directory; null for the member in PGDATA, or else for the usual user of servers
      * @return the same directory, by a path that does not pass through private directories of root
      */
     public static Path becomeUser(Path pgdata) throws IOException {
-        final Path data = pgdata == null ? null : checked(pgdata).toRealPath();
+        final Path chosen = pgdata == null ? ofEnvironment() : pgdata;
+        final Path data = chosen == null ? null : checked(chosen).toRealPath();
         if (Account.isRoot()) {
-            (pgdata == null ? Account.ofServers().orElseGet(Account::nobody) : PathTrust.userOf(pgdata)).become();
+            (chosen == null ? Account.ofServers().orElseGet(Account::nobody) : PathTrust.userOf(chosen)).become();
         }
         return data;
+    }
+
+    /** The directory in PGDATA if pgraft has run there, or else null. It can be meant for another server. */
+    private static Path ofEnvironment() {
+        final String name = System.getenv().getOrDefault("PGDATA", "").replaceFirst("/+$", "");
+        return !name.isEmpty() && Files.exists(Path.of(name, "PG_VERSION")) && Files.exists(Path.of(name + ".pgraft"))
+                ? Path.of(name)
+                : null;
     }
 
     private static Path checked(Path directory) {

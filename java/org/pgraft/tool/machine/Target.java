@@ -24,7 +24,10 @@ public final class Target {
             description = "Connection string or URI of a member, as for psql. Default: the server of this machine.")
     private List<String> dsns = new ArrayList<>();
 
-    @Option(names = "--pgdata", paramLabel = "DIR", description = "Data directory of a member on this machine.")
+    @Option(
+            names = "--pgdata",
+            paramLabel = "DIR",
+            description = "Data directory of a member on this machine. Default: PGDATA, if that is one.")
     private Path pgdata;
 
     @Option(

@@ -6,10 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.dockerjava.api.DockerClient;
+import com.github.dockerjava.api.model.Bind;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -32,6 +34,7 @@ final class PackageTest extends PackageFixture {
     private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
     private static final String PACKAGE = "postgresql-17-pgraft";
     private static final String POOLER = "pgraft-pooler";
+    private static final String OTHER_USER = "12345:54321";
 
     @Test
     void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely() throws Exception {
@@ -411,6 +414,75 @@ final class PackageTest extends PackageFixture {
                                 .filter(line -> line.contains("streaming"))
                                 .count()
                         == 2);
+    }
+
+    @Test
+    void when_a_container_has_another_user_and_a_read_only_root_then_it_survives_fs_group_and_orphans()
+            throws Exception {
+        Network network = network();
+        // It also has the credentials, so that the change of its permissions applies to them.
+        String volume = "pgraft-data-" + network.getId();
+        opened.add(() -> Command.run(List.of("docker", "volume", "rm", volume)).orFail("docker volume rm"));
+        GenericContainer<?> member = restricted(network, "n1")
+                .withCreateContainerCmdModifier(command -> command.getHostConfig()
+                        .withBinds(
+                                Bind.parse(volume + ":/var/lib/postgresql"),
+                                Bind.parse(volume + ":/var/lib/pgraft-certificates")))
+                .withCommand(
+                        "-c",
+                        "pgraft.failover=on",
+                        "-c",
+                        "pgraft.name=n1",
+                        "-c",
+                        "pgraft.cluster_id=image",
+                        "-c",
+                        "pgraft.initial_cluster=n1=n1:7001",
+                        "-c",
+                        "pgraft.listen_address=*");
+        member.start();
+        GenericContainer<?> pooler = restricted(network, "pooler").withCommand("pooler", "--name", "pooler", "n1");
+        pooler.start();
+        Await.until(
+                "it is the primary",
+                () -> execute(member, OTHER_USER, "pgraft", "status").contains("primary"));
+        execute(member, OTHER_USER, "psql", "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
+        String shop = "host=pooler port=6432 user=shop password=change-me dbname=postgres";
+        String start = "SELECT pg_postmaster_start_time()";
+        Await.until(
+                "the pooler works",
+                () -> !execute(member, OTHER_USER, "psql", shop, "-XAtc", start).isEmpty());
+        assertTrue(execute(member, OTHER_USER, "pgbackrest", "version").startsWith("pgBackRest"));
+
+        // PostgreSQL as process 1 would restart all its processes.
+        String worker = "SELECT worker_pid FROM pgraft_node_status()";
+        String before = execute(member, OTHER_USER, "psql", "-XAtc", worker);
+        execute(member, OTHER_USER, "sh", "-c", "sh -c '(sleep 0.2; exit 2) &'; sleep 1");
+        assertEquals(before, execute(member, OTHER_USER, "psql", "-XAtc", worker));
+
+        // What Kubernetes does to a volume before each start.
+        for (GenericContainer<?> container : List.of(pooler, member)) {
+            root(
+                    container,
+                    "cd /var/lib/postgresql && chown 0 . && chgrp -R 54321 . && chmod -R g+rwX . && chmod 2775 .");
+            container
+                    .getDockerClient()
+                    .restartContainerCmd(container.getContainerId())
+                    .exec();
+        }
+        Await.until(
+                "both work again",
+                () -> !execute(member, OTHER_USER, "psql", shop, "-XAtc", start).isEmpty());
+    }
+
+    private GenericContainer<?> restricted(Network network, String name) {
+        return container(image)
+                .withNetwork(network)
+                .withNetworkAliases(name)
+                .withEnv("POSTGRES_PASSWORD", "secret")
+                .withTmpFs(Map.of("/tmp", "", "/run/postgresql", "mode=1777"))
+                .withCreateContainerCmdModifier(
+                        command -> command.withUser(OTHER_USER).getHostConfig().withReadonlyRootfs(true))
+                .waitingFor(Wait.forSuccessfulCommand("true"));
     }
 
     @Test
