@@ -251,6 +251,8 @@ final class ConfigTest extends ConfigFixture {
     @Test
     void when_one_server_has_its_own_value_then_the_view_the_doctor_and_a_metric_show_it() throws Exception {
         String address = Prometheus.enableMetrics(List.of(standby)).get(standby);
+        // A setting of one machine, which needs a restart.
+        standby.set("bonjour_name", "own");
         standby.reload();
         Await.value("a restart is pending", this::restarts, List.of(standby + " pending")::equals);
         restartPending();
