@@ -444,7 +444,7 @@ final class PackageTest extends PackageFixture {
         pooler.start();
         Await.until(
                 "it is the primary",
-                () -> execute(member, OTHER_USER, "pgraft", "status").contains("primary"));
+                () -> execute(member, OTHER_USER, "pgraft", "status").matches("(?s).* primary +running .*"));
         execute(member, OTHER_USER, "psql", "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
         String shop = "host=pooler port=6432 user=shop password=change-me dbname=postgres";
         String start = "SELECT pg_postmaster_start_time()";
