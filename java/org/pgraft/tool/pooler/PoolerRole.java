@@ -23,7 +23,8 @@ record PoolerRole(PoolerOptions options, Endpoint defaults) {
     private static final Pattern NOT_ADMITTED = Pattern.compile("pg_hba.conf.*for host \"([^\"]+)\"");
 
     private static final String EARLIER_RULE =
-            "The first matching access rule applies. Move the line that admits this machine with pgraft config edit.";
+            "The first matching access rule applies. Correct the rules with pgraft config edit, or in"
+                    + " pg_hba.conf of that server.";
 
     /** How long a standby may take to apply the role and its access rule. */
     private static final Duration PATIENCE = Duration.ofSeconds(5);

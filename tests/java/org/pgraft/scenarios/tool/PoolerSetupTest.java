@@ -120,7 +120,8 @@ final class PoolerSetupTest extends ClusterTest {
                     .orFail("sed");
             standby.reload();
             pooler.await(
-                    "setup notices the standby", () -> pooler.setUp().text().contains("pgraft config set --append"));
+                    "setup notices the standby",
+                    () -> pooler.setUp().text().contains("The first matching access rule applies"));
             standby.host().run("sed", "-i", "1d", rules).orFail("sed");
             standby.reload();
         }
