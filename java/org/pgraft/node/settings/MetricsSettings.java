@@ -27,7 +27,7 @@ public record MetricsSettings(
      */
     static MetricsSettings of(RawSettings raw, Path pgdata, String listenHost, Optional<Path> credentials) {
         final int monitoring = raw.integer("monitoring_port");
-        // Load balancers can depend on the member's own settings.
+        // The member's own settings take precedence, because load balancers can depend on them.
         if (monitoring != 0 && credentials.isPresent() && !raw.on("metrics_enabled")) {
             final CredentialsDirectory files = new CredentialsDirectory(credentials.get());
             final Optional<Path> certificate = Optional.of(files.certificate());

@@ -26,8 +26,8 @@ final class PrometheusCommand implements Action {
     @Option(
             names = "--ca-file",
             paramLabel = "PATH",
-            description = "Refer to a copy of root.crt at this path, instead of including it. Prometheus before 2.45"
-                    + " needs this.")
+            description = "Refer to a copy of root.crt at this path, instead of including it. The Prometheus of Debian"
+                    + " 12 needs this.")
     private String caFile;
 
     @Mixin

@@ -84,9 +84,12 @@ record Clients(List<String> poolers, boolean monitored) {
     /** @param revoked whether their credentials were replaced */
     void report(Output out, boolean revoked, CredentialsDirectory credentials) {
         poolers.forEach(name -> out.say(
-                "the pooler " + name + (revoked ? " needs a new token, and pgraft pooler setup" : " continues")));
+                "the pooler " + name + (revoked ? " needs a new token, and pgraft pooler setup" : " keeps its login")));
         if (monitored) {
-            out.say(revoked ? "Prometheus needs the output of pgraft monitoring prometheus" : "monitoring continues");
+            out.say(
+                    revoked
+                            ? "Prometheus needs the output of pgraft monitoring prometheus"
+                            : "monitoring keeps its password");
         }
         if (revoked) {
             out.say("other clients that verify the servers need " + credentials.root());

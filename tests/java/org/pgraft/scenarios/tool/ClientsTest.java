@@ -47,7 +47,8 @@ final class ClientsTest extends MachinesFixture {
             assertContains(start(pooler, token), "hostssl all all ");
             String stolen = password(pooler);
 
-            assertContains(pgraft(n1, "rotate", "--yes"), "the pooler test continues", "monitoring continues");
+            assertContains(
+                    pgraft(n1, "rotate", "--yes"), "the pooler test keeps its login", "monitoring keeps its password");
             assertEquals("200", readMetrics(n1, port));
             pooler.stop();
             pooler.launch();
