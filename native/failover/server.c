@@ -414,14 +414,20 @@ standby_round(PgraftFailover *failover, int64 promised, PgraftFailoverAction act
 	return action == PGRAFT_FAILOVER_FOLLOW && !pgraft_receiver_keep_alive();
 }
 
+static bool
+hands_over(PgraftFailoverAction action)
+{
+	return action == PGRAFT_FAILOVER_HAND_OVER || action == PGRAFT_FAILOVER_DRAIN;
+}
+
 /* See pgraft_server_round(). */
 static bool
 primary_round(PgraftFailover *failover, PgraftFailoverAction action)
 {
 	pgraft_quorum_check();
-	if (action == PGRAFT_FAILOVER_HAND_OVER)
+	if (hands_over(action))
 	{
-		pgraft_hand_over();
+		pgraft_hand_over(action == PGRAFT_FAILOVER_HAND_OVER);
 		return true;
 	}
 	if (action == PGRAFT_FAILOVER_STOP && failover->stopping != 0)
@@ -474,7 +480,7 @@ pgraft_server_round(void)
 	pgraft_maintenance_round();
 	planned = PGRAFT_READ(failover->maintenance.restart_wanted) != 0;
 	failover->problem = find_problem(standby, planned || action == PGRAFT_FAILOVER_RESTART ||
-												  (action == PGRAFT_FAILOVER_HAND_OVER && failover->stopping == 0));
+												  (hands_over(action) && failover->stopping == 0));
 	report(failover, standby, pgraft_files_are_complete(!standby || action == PGRAFT_FAILOVER_FOLLOW));
 	pgraft_replay_name_delay(failover->role == PGRAFT_SERVER_STANDBY && !pgraft_delay_is_used() &&
 								 (failover->kept_promise < promised || catches_up(failover, action)),

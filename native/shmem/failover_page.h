@@ -92,7 +92,8 @@ typedef enum PgraftFailoverAction
 	PGRAFT_FAILOVER_RESTART = 5,
 	PGRAFT_FAILOVER_FENCE = 6, /* clients may not read, because the data has
 								* diverged */
-	PGRAFT_FAILOVER_STOP = 7   /* stop as requested; no other server takes over */
+	PGRAFT_FAILOVER_STOP = 7,  /* stop as requested; no other server takes over */
+	PGRAFT_FAILOVER_DRAIN = 8  /* begin a handover, and wait when the poolers have paused */
 } PgraftFailoverAction;
 
 /* Role of the server.  Java: org.pgraft.database.rules.ServerReport.Role. */
@@ -236,6 +237,7 @@ typedef struct PgraftFailover
 	char missing_file[256]; /* a file that this server has lost; empty: none */
 	int64 delayed;			/* receives nothing until its delay has passed */
 	int64 guarded;			/* the server does not start without pgraft */
+	int64 drained;			/* primary: the poolers have paused for a handover */
 	int64 standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 

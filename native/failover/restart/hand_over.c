@@ -58,6 +58,7 @@ typedef enum Step
 	POSTPONED,
 	CHECKPOINT,
 	POOLERS,
+	DRAINED,
 	COMMITS,
 	ANSWERS,
 	RESTART
@@ -84,6 +85,7 @@ reopen(void)
 {
 	pgraft_failover()->closing = 0;
 	pgraft_failover()->quick_shutdown = 0;
+	pgraft_failover()->drained = 0;
 	pgraft_poolers_resume();
 }
 
@@ -193,9 +195,12 @@ pgraft_hand_over_is_done(void)
 	return step == RESTART;
 }
 
-/* Takes the next step.  Called in each round while another server shall take over. */
+/*
+ * Takes the next step.  Called in each round while another server shall take over.
+ * Without may_close, it stops when the poolers have paused.
+ */
 void
-pgraft_hand_over(void)
+pgraft_hand_over(bool may_close)
 {
 	PgraftFailover *failover = pgraft_failover();
 	bool expired = pgraft_boottime() > step_ends;
@@ -237,6 +242,12 @@ pgraft_hand_over(void)
 			/* FALLTHROUGH */
 		case POOLERS:
 			if (!pgraft_poolers_drain())
+				break;
+			failover->drained = 1;
+			step = DRAINED;
+			/* FALLTHROUGH */
+		case DRAINED:
+			if (!may_close)
 				break;
 			failover->closing = 1;
 			/* A session counts its commit first, and then reads "closing". */

@@ -46,7 +46,9 @@ public interface PostgresServer {
         /** Wait. Clients may not read, because the server has other data than the primary. */
         FENCE,
         /** Stop as requested. No other server takes over. */
-        STOP
+        STOP,
+        /** Begin like {@link #HAND_OVER}, but wait when the poolers have paused. */
+        DRAIN
     }
 
     /**
@@ -230,6 +232,9 @@ public interface PostgresServer {
 
     /** Whether a primary shall stop, and waits for {@link Action#HAND_OVER} or {@link Action#STOP}. */
     boolean isStopping();
+
+    /** Whether the poolers have paused after {@link Action#DRAIN}, or their time for it has passed. */
+    boolean isDrained();
 
     /**
      * Sets what to call when the server has changed.

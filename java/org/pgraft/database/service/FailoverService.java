@@ -174,6 +174,7 @@ public final class FailoverService {
                 this::isLedElsewhere,
                 node -> !server.isStopping()
                         && (isBehind(node) || isAtSilentSite(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
+                server::isDrained,
                 group::transferLeadership,
                 clock);
         control = new ServerControl(

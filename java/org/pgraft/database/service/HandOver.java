@@ -1,5 +1,6 @@
 package org.pgraft.database.service;
 
+import org.pgraft.database.rules.Sites;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -14,6 +15,9 @@ import org.pgraft.node.settings.FailoverSettings;
  * Decides when the primary of this node may hand over to another server. The engine stops with the server, so another
  * node must lead the Raft group first. Otherwise writers would also wait for the election of a leader. A switchover
  * waits for that leader until it is canceled. A shutdown cannot be refused, so it waits only briefly.
+ *
+ * <p>A leader at another site renews the primary lease so late that commits can take seconds. So the poolers pause
+ * before the leadership moves there.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -34,6 +38,7 @@ final class HandOver {
     private final BooleanSupplier othersSuffice;
     private final BooleanSupplier ledElsewhere;
     private final IntPredicate isBehind;
+    private final BooleanSupplier isDrained;
     private final IntConsumer transferLeadership;
     private final BootClock clock;
 
@@ -50,6 +55,7 @@ final class HandOver {
      * @param ledElsewhere whether another node is the Raft leader and can act as such
      * @param isBehind whether the server of a node has too much WAL left to replay or blocks left to load, or is at
      *     another site that does not respond
+     * @param isDrained whether the poolers have paused
      * @param transferLeadership transfers the Raft leadership to a node
      */
     HandOver(
@@ -57,12 +63,14 @@ final class HandOver {
             BooleanSupplier othersSuffice,
             BooleanSupplier ledElsewhere,
             IntPredicate isBehind,
+            BooleanSupplier isDrained,
             IntConsumer transferLeadership,
             BootClock clock) {
         this.afterShutdown = afterShutdown;
         this.othersSuffice = othersSuffice;
         this.ledElsewhere = ledElsewhere;
         this.isBehind = isBehind;
+        this.isDrained = isDrained;
         this.transferLeadership = transferLeadership;
         this.clock = clock;
     }
@@ -82,11 +90,22 @@ final class HandOver {
             return Action.NONE;
         }
         final long now = clock.nanos();
-        if (now - transferNanos > TRANSFER_NANOS * transfers) {
+        if (transfers == 0 && changesSite(state, wanted)) {
+            if (!isDrained.getAsBoolean()) {
+                return Action.DRAIN;
+            }
+            transfer(wanted, now);
+        } else if (now - transferNanos > TRANSFER_NANOS * transfers) {
             // The last transfer may have failed because of the successor.
             transfer(ANY_MEMBER, now);
         }
-        return Action.NONE;
+        // The clients of poolers wait only for the first transfer.
+        return transfers == 1 && changesSite(state, wanted) ? Action.DRAIN : Action.NONE;
+    }
+
+    private static boolean changesSite(FailoverState state, int wanted) {
+        final Sites sites = state.orders().sites();
+        return !sites.target().isEmpty() && sites.target().equals(sites.of(wanted));
     }
 
     /**
@@ -150,7 +169,7 @@ final class HandOver {
         if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {
             return false;
         }
-        if (ledElsewhere.getAsBoolean()) {
+        if (ledElsewhere.getAsBoolean() || (transfers == 0 && changesSite(state, wanted))) {
             return true;
         }
         if (transfers == 0) {

@@ -334,6 +334,11 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
+    public boolean isDrained() {
+        return read(PgraftFailover.DRAINED) != 0;
+    }
+
+    @Override
     public Probe probe() {
         return new Probe(
                 read(PgraftFailover.PROBED_NS),

@@ -111,6 +111,11 @@ public class UnmanagedServer implements PostgresServer {
     }
 
     @Override
+    public boolean isDrained() {
+        return true;
+    }
+
+    @Override
     public void apply(long promised, Action action, String upstream) {}
 
     @Override

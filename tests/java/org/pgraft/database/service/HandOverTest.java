@@ -1,5 +1,7 @@
 package org.pgraft.database.service;
 
+import org.pgraft.database.rules.Sites;
+import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
@@ -19,10 +21,13 @@ import org.pgraft.node.settings.FailoverSettings;
 /** A primary hands over when another node leads the Raft group. */
 final class HandOverTest {
     private static final CommitQuorum ALL = new CommitQuorum(Set.of(1, 2, 3), 1);
+    private static final FailoverState SITE_SWITCH = state(
+            ALL, Orders.NONE.withSuccessor(3, false).with(new Sites(Map.of(2, "a", 3, "b"), Set.of(), "b", false)));
 
     private final List<Integer> transfers = new ArrayList<>();
     private boolean othersSuffice = true;
     private boolean ledElsewhere;
+    private boolean drained;
     private int behind;
     private long now = 1;
 
@@ -32,6 +37,7 @@ final class HandOverTest {
                 () -> othersSuffice,
                 () -> ledElsewhere,
                 node -> node == behind,
+                () -> drained,
                 transfers::add,
                 () -> now);
     }
@@ -61,6 +67,30 @@ final class HandOverTest {
         assertEquals(List.of(3), transfers);
         ledElsewhere = true;
         assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_another_site_takes_over_then_the_poolers_pause_before_the_leadership_is_transferred() {
+        final HandOver handOver = handOver(true);
+        assertEquals(Action.DRAIN, handOver.forSwitchover(SITE_SWITCH));
+        now += TimeUnit.SECONDS.toNanos(30);
+        assertEquals(Action.DRAIN, handOver.forSwitchover(SITE_SWITCH), "the checkpoint takes long");
+        assertEquals(List.of(), transfers);
+        drained = true;
+        assertEquals(Action.DRAIN, handOver.forSwitchover(SITE_SWITCH));
+        assertEquals(List.of(3), transfers);
+        ledElsewhere = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(SITE_SWITCH));
+    }
+
+    @Test
+    void when_the_transfer_to_another_site_fails_then_the_poolers_continue() {
+        final HandOver handOver = handOver(true);
+        drained = true;
+        assertEquals(Action.DRAIN, handOver.forSwitchover(SITE_SWITCH));
+        now += TimeUnit.SECONDS.toNanos(3);
+        assertEquals(Action.NONE, handOver.forSwitchover(SITE_SWITCH));
+        assertEquals(Action.NONE, handOver.forSwitchover(SITE_SWITCH));
     }
 
     @Test
