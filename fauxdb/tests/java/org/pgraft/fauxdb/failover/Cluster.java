@@ -80,7 +80,10 @@ final class Cluster implements AutoCloseable {
                 .toList());
     }
 
-    /** Runs statements on the primary, as soon as there is one. The program pgraft would need much more CPU time. */
+    /**
+     * Runs statements on the primary, as soon as there is one. The program pgraft would need much more CPU time. Only a
+     * failed login is repeated: psql gives up if a server that restarts closes the connection.
+     */
     String sql(String statements) {
         return Programs.run(List.of(
                 "env",
@@ -95,8 +98,12 @@ final class Cluster implements AutoCloseable {
                 "-c",
                 """
                 psql=$("$PG_CONFIG" --bindir)/psql
-                until "$psql" -Xc '' 2>/dev/null; do sleep 0.2; done
-                "$psql" -XAtqc "$0"
+                { until problem=$("$psql" -XAtqc "$0" 2>&1 >&3); do
+                    case $problem in
+                    "psql: error: connection to server at"*) sleep 0.2 ;;
+                    *) echo "$problem" >&2 && exit 1 ;;
+                    esac
+                done; } 3>&1
                 """,
                 statements));
     }
