@@ -26,6 +26,7 @@ bool pgraft_fence_reads;
 int pgraft_config_version;
 int pgraft_fence_wait_ms;
 int pgraft_pooler_timeout_ms;
+int pgraft_stop_wait_s = 0;
 int pgraft_max_requests;
 int pgraft_large_buffers;
 int pgraft_command_timeout;
@@ -143,6 +144,11 @@ define_failover(void)
 				  &pgraft_fence_wait_ms, 5000, 0, 3600000, PGC_POSTMASTER, GUC_UNIT_MS);
 	define_number("pgraft.pooler_timeout", "How long a switchover or a shutdown waits for the transactions of poolers.",
 				  NULL, &pgraft_pooler_timeout_ms, 2000, 0, 30000, PGC_SIGHUP, GUC_UNIT_MS);
+	define_number("pgraft.stop_wait", "How long a shutdown waits while the majority needs this member.", NULL,
+				  &pgraft_stop_wait_s, 0, 0, 3600, PGC_SIGHUP, GUC_UNIT_S);
+	define_text("pgraft.members_file", "File with the members that the cluster shall have.",
+				"The leader adds, restores and removes members to match it.", NULL, "", PGC_POSTMASTER,
+				GUC_SUPERUSER_ONLY, NULL);
 	define_number("pgraft.prewarm_rate", "How much of the primary's cached data a standby loads per second.",
 				  "0 turns this off.", NULL, 40, 0, 10000, PGC_SIGHUP, GUC_UNIT_MB);
 	define_choice(

@@ -467,6 +467,7 @@ pgraft_server_round(void)
 	static int64 slots_due = 0;
 	bool pending;
 	bool planned;
+	bool stops;
 	PgraftFailover *failover = pgraft_failover();
 	bool standby = RecoveryInProgress();
 	int64 promised = PGRAFT_READ(failover->promised);
@@ -516,9 +517,10 @@ pgraft_server_round(void)
 			pgraft_restart_demote();
 		return false;
 	}
+	stops = pgraft_restart_may_stop();
 	pending = standby ? standby_round(failover, promised, action) : primary_round(failover, action);
 	/* A standby that waits for poolers must not be elected meanwhile. */
-	if (standby && failover->stopping != 0 && (action != PGRAFT_FAILOVER_FOLLOW || pgraft_poolers_drain()))
+	if (standby && stops && (action != PGRAFT_FAILOVER_FOLLOW || pgraft_poolers_drain()))
 		pgraft_restart_stop((int) failover->stopping);
 	pending |= standby && (failover->stopping != 0 || pgraft_maintenance_restart_standby(planned));
 	pgraft_poolers_round();

@@ -200,14 +200,15 @@ typedef struct PgraftFailover
 	int64 readable; /* a standby may be read */
 
 	/* Written by the WAL receiver. */
-	int64 receiver_epoch; /* epoch of the primary to which it connects, or
-						   * PG_INT64_MAX */
-	int64 kept_promise;	  /* written by the worker: waited_epoch before it read
-						   * wal_end, or PG_INT64_MAX */
-	int64 ended_epoch;	  /* the primary of this epoch has shut down, and this
-						   * server has all of its WAL */
-	int64 own_wal;		  /* identifies the WAL that this server has written
-						   * as a primary; 0: it has streamed since */
+	int64 receiver_epoch;  /* epoch of the primary to which it connects, or
+							* PG_INT64_MAX */
+	int64 kept_promise;	   /* written by the worker: waited_epoch before it read
+							* wal_end, or PG_INT64_MAX */
+	int64 ended_epoch;	   /* the primary of this epoch has shut down, and this
+							* server has all of its WAL */
+	int64 own_wal;		   /* identifies the WAL that this server has written
+							* as a primary; 0: it has streamed since */
+	int64 needed_until_ns; /* until then, the majority needs this member */
 
 	/* Written by the worker. */
 	int64 report_sequence; /* odd while the worker changes the report */
@@ -242,7 +243,9 @@ typedef struct PgraftFailover
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 
 	/* Written by the postmaster. */
-	int64 stopping; /* the server shall stop: the signal; otherwise 0 */
+	int64 stopping;			 /* the server shall stop: the signal; otherwise 0 */
+	int64 stop_waits;		 /* the stop waits for other members; the worker resets it */
+	int64 stop_wait_ends_ns; /* the end of pgraft.stop_wait */
 
 	/*
 	 * Written by sessions: number of commits that were not acknowledged, because

@@ -103,22 +103,65 @@ call_original(int signal_number, siginfo_t *info, void *context)
 		original->sa_handler(signal_number);
 }
 
-/* Returns true if the server has to hand over, or to wait for poolers, before it stops. */
+/* Until when the present stop waits for other members.  Safe in a signal handler. */
+static int64
+stop_wait_end(const PgraftFailover *failover)
+{
+	int64 needed_until_ns = PGRAFT_READ(failover->needed_until_ns);
+
+	return Min(needed_until_ns, failover->stop_wait_ends_ns);
+}
+
+/* Called in each round of the worker.  Returns whether the server shall stop, and waits for no other member. */
+bool
+pgraft_restart_may_stop(void)
+{
+	static bool reported = false;
+	PgraftFailover *failover = pgraft_failover();
+
+	if (PGRAFT_READ(failover->stopping) == 0)
+		return false;
+	pg_read_barrier();
+	if (failover->stop_waits != 0 && pgraft_boottime() >= stop_wait_end(failover))
+		failover->stop_waits = 0;
+	if (failover->stop_waits != 0 && !reported)
+		ereport(LOG, (errmsg("delaying the shutdown, because the majority needs this member"),
+					  errdetail("It waits for another member, at most for pgraft.stop_wait.")));
+	reported = true;
+	return failover->stop_waits == 0;
+}
+
+/* The limit for the handover begins when the stop no longer waits for other members. */
+static bool
+stop_has_time(void)
+{
+	int64 limit_ns = (HAND_OVER_LIMIT_S + pgraft_poolers_limit_seconds()) * PGRAFT_NS_PER_S;
+
+	return pgraft_failover()->stop_wait_ends_ns != 0 && pgraft_boottime() < stop_wait_end(pgraft_failover()) + limit_ns;
+}
+
+/* Returns true if the server has to hand over, or to wait for poolers or other members, before it stops. */
 static bool
 delay_stop(int signal_number)
 {
 	PgraftFailover *failover;
 	int poolers_s;
+	bool needed;
 
 	if (signal_number == SIGQUIT || stop_delayed || stop_requested || restart_requested || pgraft_shared == NULL)
 		return false;
 	failover = pgraft_failover();
 	poolers_s = pgraft_poolers_limit_seconds();
+	needed = pgraft_stop_wait_s > 0 && pgraft_boottime() < PGRAFT_READ(failover->needed_until_ns);
 	/* Without a recent lease, the engine does not respond, or another server may be the primary. */
-	if (failover->role == PGRAFT_SERVER_PRIMARY ? failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime() :
-												  failover->role != PGRAFT_SERVER_STANDBY || poolers_s == 0)
+	if (failover->role == PGRAFT_SERVER_PRIMARY ?
+			failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime() :
+			failover->role != PGRAFT_SERVER_STANDBY || (poolers_s == 0 && !needed))
 		return false;
 	stop_delayed = true;
+	failover->stop_wait_ends_ns = needed ? pgraft_boottime() + pgraft_stop_wait_s * PGRAFT_NS_PER_S : 0;
+	failover->stop_waits = needed;
+	pg_write_barrier();
 	failover->stopping = signal_number;
 	(void) alarm(HAND_OVER_LIMIT_S + poolers_s);
 	pgraft_wake_worker();
@@ -185,6 +228,8 @@ handle_limit(int signal_number, siginfo_t *info, void *context)
 			pgraft_stalled_signal_all(PGRAFT_STALLED_SHUTDOWN);
 		(void) alarm(1);
 	}
+	else if (stop_delayed && pgraft_shared != NULL && stop_has_time())
+		(void) alarm(1);
 	else if (stop_delayed)
 		handle_stop(SIGINT, info, context);
 	errno = saved_errno;

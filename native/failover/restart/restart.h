@@ -9,6 +9,7 @@ extern void pgraft_restart_install(void);
 extern void pgraft_restart_request(void);
 extern void pgraft_restart_demote(void);
 extern void pgraft_restart_end_shutdown(void);
+extern bool pgraft_restart_may_stop(void);
 extern void pgraft_restart_stop(int signal_number);
 PGRAFT_NORETURN extern void pgraft_restart_execute(void);
 

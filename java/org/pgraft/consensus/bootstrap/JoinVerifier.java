@@ -42,6 +42,7 @@ public final class JoinVerifier {
     private final IdentityFiles identity;
     private final PresentedDirectory shown;
     private final Map<Integer, String> initial;
+    private final Map<Integer, String> declared;
     private final IntFunction<String> names;
     private final HandshakeClient handshakeClient;
     private final boolean member;
@@ -60,6 +61,7 @@ public final class JoinVerifier {
     /**
      * @param run the number of this run, see {@code Incarnations}
      * @param initial the members of {@code pgraft.initial_cluster} including this node, id to host:port; may be empty
+     * @param declared the members of {@code pgraft.members_file}, which can have the data that the initial ones lost
      * @param names the names of the nodes in the settings, may be empty
      * @param existing receives initial members that already belong to a cluster
      */
@@ -68,6 +70,7 @@ public final class JoinVerifier {
             IdentityFiles identity,
             long run,
             Map<Integer, String> initial,
+            Map<Integer, String> declared,
             IntFunction<String> names,
             HandshakeClient handshakeClient,
             ExistingCluster existing) {
@@ -79,6 +82,7 @@ public final class JoinVerifier {
                 run,
                 identity.identity().predecessor());
         this.initial = Map.copyOf(initial);
+        this.declared = Map.copyOf(declared);
         this.names = names;
         this.handshakeClient = handshakeClient;
         this.existing = existing;
@@ -172,7 +176,10 @@ public final class JoinVerifier {
     private boolean enough() {
         return member
                 ? (!awaitsLeader() && majorityOf(remembered())) || (!learned.isEmpty() && majorityOf(learned))
-                : bootstraps() && answered.containsAll(others(initial)) && (initial.size() > 1 || existing.isDecided());
+                : bootstraps()
+                        && answered.containsAll(others(initial))
+                        && answered.containsAll(others(declared))
+                        && (initial.size() > 1 || existing.isDecided());
     }
 
     /** After a recovery, only the leader can tell this node who the voters are. */
@@ -218,6 +225,9 @@ public final class JoinVerifier {
     private synchronized Map<Integer, String> unanswered() {
         final Map<Integer, String> unanswered = new TreeMap<>(remembered());
         unanswered.putAll(learned);
+        if (bootstraps()) {
+            unanswered.putAll(declared);
+        }
         unanswered.keySet().removeAll(answered);
         return unanswered;
     }
@@ -273,7 +283,8 @@ public final class JoinVerifier {
                 .collect(Collectors.joining(", "));
         return Optional.of((member
                         ? "waits for a majority of the members"
-                        : "waits for all members of pgraft.initial_cluster")
+                        : "waits for all members of pgraft."
+                                + (declared.isEmpty() ? "initial_cluster" : "members_file"))
                 + (silent.isEmpty() ? "" : "; no response from " + silent)
                 + (foreign.isEmpty() ? "" : "; these servers run, but are not members of its cluster: " + foreign));
     }

@@ -7,7 +7,7 @@ import org.pgraft.node.runtime.Errors;
 public final class RemovedException extends EngineException {
     private static final long serialVersionUID = 1L;
 
-    RemovedException() {
+    public RemovedException() {
         super("this server was removed from the cluster", Errors.ADD_REMOVED_NODE);
     }
 }

@@ -71,6 +71,14 @@ public final class NodeJoin {
                 .thenCompose(Function.identity());
     }
 
+    /** Whether the member table has a directory for this node, and its server responds with a new one. */
+    CompletableFuture<Boolean> hasLostFiles(Member node, long timeoutNanos) {
+        return probe.ask(node, timeoutNanos).handle((handshake, failure) -> {
+            final Optional<MemberRecord> registered = table.apply(node.node()).filter(entry -> !entry.removed());
+            return failure == null && registered.isPresent() && !handshake.member() && !handshake.isFrom(registered);
+        });
+    }
+
     /** Reasons against adding a node, also as a replacement. */
     Optional<Failure> conflict(Member newNode, List<Member> voters) {
         return voters.stream()

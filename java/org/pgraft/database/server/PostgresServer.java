@@ -233,6 +233,12 @@ public interface PostgresServer {
     /** Whether a primary shall stop, and waits for {@link Action#HAND_OVER} or {@link Action#STOP}. */
     boolean isStopping();
 
+    /** Sets until when a shutdown would end the majority. It waits that long, up to {@code pgraft.stop_wait}. */
+    void neededUntil(long nanos);
+
+    /** Whether a shutdown waits because of {@link #neededUntil}. Once it continues, it does not wait again. */
+    boolean isStopDelayed();
+
     /** Whether the poolers have paused after {@link Action#DRAIN}, or their time for it has passed. */
     boolean isDrained();
 

@@ -104,6 +104,7 @@ public final class FailoverService {
     private final LeaderPlacement placement;
     private final SiteKeeper sites;
     private final NewGeneration generation;
+    private final StopGuard stopGuard = new StopGuard();
     private final SiteLags lags = new SiteLags();
     private final StandbyFreshness freshness = new StandbyFreshness();
     private final OutageMeter outages = new OutageMeter();
@@ -295,6 +296,7 @@ public final class FailoverService {
         final boolean current = reported != null || own.role() == ServerReport.Role.PRIMARY;
         observed = new Observed(
                 own, server.isReplaying() && open && freshness.hasStreamed(), current ? state : FailoverState.INITIAL);
+        server.neededUntil(stopGuard.neededUntil(self.node(), group.voters(), seen, isAnswered(), clock.nanos()));
         reporter.rebuilt(rebuild.copied());
         sites.see(state, clock.nanos());
         lags.see(state, seen, clock.nanos());
@@ -529,6 +531,18 @@ public final class FailoverService {
     /** Whether this node is the leader and knows which servers respond. */
     public boolean knowsServers() {
         return leader.knowsServers(group.members(), lease.heldNanos(clock.nanos()));
+    }
+
+    /** Whether this node is the leader, a primary serves clients, and no order of an operator is in the way. */
+    public boolean mayChangeMembers() {
+        final Orders orders = state.orders();
+        return lease.isHeld()
+                && view.served()
+                && knowsServers()
+                && orders.mode() == Orders.Mode.ACTIVE
+                && orders.successor() == 0
+                && orders.sites().target().isEmpty()
+                && !orders.cutover().phase().isOpen();
     }
 
     /** What the leader knows about the servers. */

@@ -1,12 +1,12 @@
 package org.pgraft.database.service;
 
-import org.pgraft.database.rules.Sites;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Sites;
 import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.settings.FailoverSettings;

@@ -198,7 +198,7 @@ final class ServerControl {
         return switch (next.action()) {
             // Clients that look for this cluster must not find other data.
             case NONE -> {
-                if (own.role() == Role.PRIMARY && server.isStopping()) {
+                if (own.role() == Role.PRIMARY && server.isStopping() && !server.isStopDelayed()) {
                     yield handOver.forShutdown(current);
                 }
                 handOver.cancel();

@@ -139,6 +139,14 @@ public final class IdentityFiles {
                 && marked.get().member();
     }
 
+    /** Deletes the identity of a node that was removed, so that {@link #claim} creates a new one. */
+    public static void forget(Path directory, Path pgdata) throws IOException {
+        Files.deleteIfExists(pgdata.resolve(MARKER));
+        DurableFile.sync(pgdata);
+        Files.deleteIfExists(directory.resolve(FILE));
+        DurableFile.sync(directory);
+    }
+
     public synchronized Identity identity() {
         return current;
     }

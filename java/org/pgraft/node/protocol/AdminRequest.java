@@ -1,5 +1,7 @@
 package org.pgraft.node.protocol;
 
+import java.nio.ByteBuffer;
+
 /**
  * Requests of administrators about the cluster, its members, and the log, store and backups of one node. Where no
  * response is documented, it is 1 (1 byte). Immutable.
@@ -23,7 +25,12 @@ public sealed interface AdminRequest extends Request {
     record AddNode(int node, String host, int port) implements AdminRequest {}
 
     /** Adds a member without a vote. */
-    record AddLearner(int node, String host, int port) implements AdminRequest {}
+    record AddLearner(int node, String host, int port) implements AdminRequest {
+        @Override
+        public ByteBuffer encode() {
+            return Requests.header(op()).i32(node).text(host).i32(port).done();
+        }
+    }
 
     /** Sends the shared credentials of this node to the other members. */
     record SendCredentials() implements AdminRequest {}
@@ -36,7 +43,12 @@ public sealed interface AdminRequest extends Request {
      *
      * @param force also if it is the primary
      */
-    record RemoveNode(int node, boolean force) implements AdminRequest {}
+    record RemoveNode(int node, boolean force) implements AdminRequest {
+        @Override
+        public ByteBuffer encode() {
+            return Requests.header(op()).i32(node).flag(force).done();
+        }
+    }
 
     /** Transfers leadership. Body: node (4), 0 for any. */
     record Transfer(int node) implements AdminRequest {}

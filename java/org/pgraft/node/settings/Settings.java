@@ -27,7 +27,10 @@ public final class Settings {
 
     private Settings(RawSettings raw) throws ConfigException {
         this.raw = raw;
-        initialMembers = InitialCluster.parse(raw.text("initial_cluster"));
+        final List<ClusterMember> first = InitialCluster.parse(raw.text("initial_cluster"));
+        // Declared members have the same settings, also those that are added later.
+        initialMembers =
+                !raw.text("members_file").isEmpty() && raw.integer("node_id") > first.size() ? List.of() : first;
         self = NodeAddress.of(raw, initialMembers);
         tls = TlsSettings.of(raw, pgdata());
         metrics = MetricsSettings.of(raw, pgdata(), listenHost(), credentialsDir());
@@ -51,6 +54,10 @@ public final class Settings {
             throw new ConfigException(
                     "pgraft.cluster_id must be between 1 and " + CLUSTER_ID_BYTES_MAX + " bytes long",
                     "Use the same name on all members.");
+        }
+        if (membersFile().isPresent() && !raw.on("failover")) {
+            throw new ConfigException(
+                    "pgraft.members_file needs failover", "Set pgraft.failover to on, or remove pgraft.members_file.");
         }
         if (isInsecure() && !allowsInsecure()) {
             throw new ConfigException(
@@ -109,6 +116,11 @@ public final class Settings {
     /** The members in {@code pgraft.initial_cluster}; empty if the cluster is created with {@code pgraft_init()}. */
     public List<ClusterMember> initialMembers() {
         return initialMembers;
+    }
+
+    /** The file with the members that the cluster shall have; empty if operators change the members. */
+    public Optional<Path> membersFile() {
+        return path("members_file");
     }
 
     /** Settings for failover. */
@@ -245,9 +257,11 @@ public final class Settings {
 
     /** The directory with the credentials that pgraft manages; empty if the operator manages them. */
     public Optional<Path> credentialsDir() {
-        return Optional.of(raw.text("credentials_dir"))
-                .filter(text -> !text.isEmpty())
-                .map(pgdata()::resolve);
+        return path("credentials_dir");
+    }
+
+    private Optional<Path> path(String name) {
+        return Optional.of(raw.text(name)).filter(text -> !text.isEmpty()).map(pgdata()::resolve);
     }
 
     /** The version of the cluster's configuration that the server has read; 0 for none. */

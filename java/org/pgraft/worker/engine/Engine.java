@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.Map;
@@ -32,6 +33,7 @@ import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.membership.CredentialKeeper;
+import org.pgraft.consensus.membership.DeclaredMembers;
 import org.pgraft.consensus.peer.ConnectionLimiter;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerPort;
@@ -70,6 +72,7 @@ import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.store.Store;
 import org.pgraft.worker.repair.OfflineNode;
+import org.pgraft.worker.repair.RemovedMember;
 import org.pgraft.worker.repair.RepairMessages;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -175,6 +178,11 @@ public final class Engine {
      */
     public void start() throws EngineException {
         files.create();
+        try {
+            new RemovedMember(settings, files).startOver();
+        } catch (IOException e) {
+            throw StartFailure.of(e, settings, files.root());
+        }
         threads.routing().scheduleWithFixedDelay(network.keeper()::check, 1, 1, TimeUnit.HOURS);
         final IdentityFiles identity =
                 IdentityFiles.claim(files.root(), settings.pgdata(), settings.clusterId(), self, sync);
@@ -203,6 +211,7 @@ public final class Engine {
                 settings.initialMembers().stream()
                         .filter(member -> !network.keeper().hasFormedCluster())
                         .collect(Collectors.toMap(ClusterMember::nodeId, ClusterMember::address)),
+                identity.identity().member() ? Map.of() : declaredMembers(),
                 settings::nameOf,
                 new HandshakeClient(self, cluster, network.clients()),
                 network.existing());
@@ -222,13 +231,22 @@ public final class Engine {
                 phase = Phase.WAITING;
             }
         } catch (RemovedException e) {
-            host.server().leave();
+            leave();
             throw e;
         } catch (IOException e) {
             stop();
             throw StartFailure.of(e, settings, files.root());
         }
         host.wakeWorker().run();
+    }
+
+    private Map<Integer, String> declaredMembers() throws EngineException {
+        try {
+            final Optional<Path> file = settings.membersFile();
+            return file.isPresent() ? DeclaredMembers.read(file.get()).addresses() : Map.of();
+        } catch (ConfigException e) {
+            throw new EngineException(e.getMessage(), e.hint(), e);
+        }
     }
 
     private RepairMessages repairMessages(UUID cluster, IdentityFiles identity) {
@@ -258,7 +276,13 @@ public final class Engine {
                         identity,
                         clients,
                         () -> running.get().map(Replica::addresses).orElse(Map.of()),
-                        threads.slow()));
+                        threads.slow()),
+                removed -> {
+                    if (settings.membersFile().isPresent()
+                            && removed.equals(identity.identity().directory())) {
+                        fail(new RemovedException());
+                    }
+                });
     }
 
     private void fence() {
@@ -530,9 +554,14 @@ public final class Engine {
         return phase == Phase.RUNNING ? replica.overdue() : Optional.empty();
     }
 
+    private void leave() {
+        host.server().leave();
+        new RemovedMember(settings, files).remember();
+    }
+
     private void fail(Throwable cause) {
         if (cause instanceof RemovedException) {
-            host.server().leave();
+            leave();
         }
         final EngineException known = cause instanceof EngineException exception
                 ? exception

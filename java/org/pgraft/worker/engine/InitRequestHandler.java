@@ -11,6 +11,7 @@ import org.pgraft.consensus.bootstrap.ExistingCluster;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
 import org.slf4j.Logger;

@@ -12,6 +12,7 @@ import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.AppliedIndex;
+import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.store.Store;

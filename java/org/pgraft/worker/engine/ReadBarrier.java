@@ -6,6 +6,7 @@ import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.AppliedIndex;
+import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.Errors;
 
 /**

@@ -24,6 +24,7 @@ import org.pgraft.consensus.lease.LeaderEvents;
 import org.pgraft.consensus.lease.LeadershipTransfer;
 import org.pgraft.consensus.membership.CredentialExchange;
 import org.pgraft.consensus.membership.JoinRequest;
+import org.pgraft.consensus.membership.MemberKeeper;
 import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.membership.Membership;
 import org.pgraft.consensus.membership.MembershipEvents;
@@ -45,6 +46,7 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.Latencies;
@@ -112,6 +114,7 @@ final class Replica {
     private final LeaderAccess access;
     private final Membership membership;
     private final MemberRegistration memberRegistration;
+    private final MemberKeeper memberKeeper;
     private final ConfigKeeper config;
     private final LocalFailover failover;
     private final LeaderClient leaderClient;
@@ -168,16 +171,17 @@ final class Replica {
                 new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
         access = LeaderAccess.create(parts, raft, store::get, applied, peerStatus);
         final IntFunction<Optional<MemberRecord>> memberTable = this::member;
+        final NodeJoin join = new NodeJoin(
+                new JoinRequest(self, cluster, settings.clusterId(), clients),
+                new DirectoryProbe(self, cluster, parts.run().presented(), clients),
+                memberTable,
+                access::propose,
+                clock);
         membership = new Membership(
                 self,
                 raft,
                 access.lease(),
-                new NodeJoin(
-                        new JoinRequest(self, cluster, settings.clusterId(), clients),
-                        new DirectoryProbe(self, cluster, parts.run().presented(), clients),
-                        memberTable,
-                        access::propose,
-                        clock),
+                join,
                 members::asLeader,
                 memberTable,
                 access::propose,
@@ -228,6 +232,7 @@ final class Replica {
                 new OperatorRequestHandler(settings, failover.service(), failover.names(), failover.group()::voters);
         final LeaderRequestHandler leaderRequests = new LeaderRequestHandler(
                 store::get, applied, members, membership, lessor, failover.service(), operators, access.log());
+        memberKeeper = new MemberKeeper(members::asLeader, join, failover.service()::mayChangeMembers, leaderRequests);
 
         // requests and events
         leaderClient = new LeaderClient(access.log(), access.lease(), clock, threads.routing(), leaderRequests);
@@ -355,6 +360,8 @@ final class Replica {
             parts.threads().routing().scheduleWithFixedDelay(this::refuseCommands, 0, 1, TimeUnit.SECONDS);
         }
         failover.service().begin(parts.threads().leasing());
+        settings.membersFile()
+                .ifPresent(file -> memberKeeper.begin(file, parts.threads().slow()));
         new PeriodicTasks(
                         self,
                         store,

@@ -20,6 +20,7 @@ import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.AppliedIndex;
+import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.RequestCounters;
 

@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.pgraft.consensus.bootstrap.AddressExchange;
 import org.pgraft.consensus.bootstrap.GenerationGuard;
 import org.pgraft.consensus.group.RaftGroup;
@@ -11,6 +12,8 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.node.proto.PeerProtos.JoinProto;
+import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
 
 /**
@@ -18,8 +21,16 @@ import org.pgraft.node.protocol.PgraftException;
  * also work while this node does not participate.
  *
  * <p>Stateless; runs on the threads of the peer port.
+ *
+ * @param replaced receives the removed directory that a request to join names. It can be that of this node, if it has
+ *     missed its removal
  */
-public record RepairMessages(UUID cluster, GenerationGuard guard, RecoveryService recovery, AddressExchange addresses)
+public record RepairMessages(
+        UUID cluster,
+        GenerationGuard guard,
+        RecoveryService recovery,
+        AddressExchange addresses,
+        Consumer<UUID> replaced)
         implements PeerPort.Filter {
     @Override
     public Optional<CompletionStage<byte[]>> handle(byte[] request) {
@@ -39,6 +50,11 @@ public record RepairMessages(UUID cluster, GenerationGuard guard, RecoveryServic
             case GENERATION -> now(Answer.of(PeerMessage.Verdict.ANSWERED));
             case ADDRESSES -> now(addresses.answer(message.body()));
             case SURVIVOR, RECOVER -> Optional.of(recovery.answer(message));
+            case JOIN -> {
+                final JoinProto join = Messages.decode(message.body(), JoinProto.parser(), "join request");
+                Messages.uuid(join.hasRemoved(), join.getRemoved()).ifPresent(replaced);
+                yield Optional.empty();
+            }
             default -> Optional.empty();
         };
     }

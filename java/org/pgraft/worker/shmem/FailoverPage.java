@@ -334,6 +334,16 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
+    public void neededUntil(long nanos) {
+        write(PgraftFailover.NEEDED_UNTIL_NS, nanos);
+    }
+
+    @Override
+    public boolean isStopDelayed() {
+        return read(PgraftFailover.STOP_WAITS) != 0;
+    }
+
+    @Override
     public boolean isDrained() {
         return read(PgraftFailover.DRAINED) != 0;
     }

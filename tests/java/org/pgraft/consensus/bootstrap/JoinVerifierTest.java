@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.node.identity.IdentityFiles;
+import org.pgraft.node.identity.KnownDirectory;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.settings.TestSettings;
@@ -42,11 +43,17 @@ class JoinVerifierTest {
     }
 
     private static JoinVerifier verifier(IdentityFiles identity, Map<Integer, String> members) throws Exception {
+        return verifier(identity, members, Map.of());
+    }
+
+    private static JoinVerifier verifier(
+            IdentityFiles identity, Map<Integer, String> members, Map<Integer, String> declared) throws Exception {
         return new JoinVerifier(
                 1,
                 identity,
                 1L << 20,
                 members,
+                declared,
                 node -> "n" + node,
                 new HandshakeClient(1, new UUID(0, 1), new PeerClients(Optional.empty())),
                 new ExistingCluster(
@@ -71,6 +78,19 @@ class JoinVerifierTest {
         assertTrue(verifier.status().orElseThrow().startsWith("waits for all members"));
         identity.becomeMember();
         assertEquals(Optional.of("is still starting"), verifier.status());
+    }
+
+    @Test
+    void when_all_initial_members_are_empty_then_a_declared_member_with_data_prevents_a_new_cluster() throws Exception {
+        final JoinVerifier verifier = verifier(identity(), THREE, Map.of(4, "10.0.0.4:7001"));
+        verifier.received(Map.of(2, outsider(2), 3, outsider(3)));
+        assertEquals(
+                Optional.of("waits for all members of pgraft.members_file; no response from n4 at 10.0.0.4:7001"),
+                verifier.waitReason());
+
+        final KnownDirectory lost = new KnownDirectory(new UUID(7, 7), 1L << 20, false);
+        verifier.received(Map.of(4, new Handshake(4, true, true, Optional.of(lost), Optional.empty())));
+        assertEquals(Optional.empty(), verifier.status(), "it waits to be added");
     }
 
     @Test

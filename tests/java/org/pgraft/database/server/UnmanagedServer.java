@@ -111,6 +111,14 @@ public class UnmanagedServer implements PostgresServer {
     }
 
     @Override
+    public void neededUntil(long nanos) {}
+
+    @Override
+    public boolean isStopDelayed() {
+        return false;
+    }
+
+    @Override
     public boolean isDrained() {
         return true;
     }

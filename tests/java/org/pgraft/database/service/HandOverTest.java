@@ -1,11 +1,10 @@
 package org.pgraft.database.service;
 
-import org.pgraft.database.rules.Sites;
-import java.util.Map;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -15,6 +14,7 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Origin;
+import org.pgraft.database.rules.Sites;
 import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.settings.FailoverSettings;
 

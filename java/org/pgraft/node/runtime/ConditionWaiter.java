@@ -1,27 +1,26 @@
-package org.pgraft.worker.engine;
+package org.pgraft.node.runtime;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
-import org.pgraft.node.runtime.BootClock;
 
 /** Waits until a condition holds or a deadline passes. Thread-safe; does not block a thread. */
-final class ConditionWaiter {
+public final class ConditionWaiter {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final BootClock clock;
     private final ScheduledExecutorService scheduler;
 
     /** @param scheduler evaluates the conditions */
-    ConditionWaiter(BootClock clock, ScheduledExecutorService scheduler) {
+    public ConditionWaiter(BootClock clock, ScheduledExecutorService scheduler) {
         this.clock = clock;
         this.scheduler = scheduler;
     }
 
     /** Evaluates a condition every 10 ms. The result is false if the deadline passed first. */
-    CompletableFuture<Boolean> until(BooleanSupplier condition, long deadlineNanos) {
+    public CompletableFuture<Boolean> until(BooleanSupplier condition, long deadlineNanos) {
         final CompletableFuture<Boolean> outcome = new CompletableFuture<>();
         final Runnable poll = new Runnable() {
             @Override
@@ -40,7 +39,7 @@ final class ConditionWaiter {
     }
 
     /** Waits for an event. If the deadline passes first, the event is cancelled and the result is false. */
-    CompletableFuture<Boolean> until(CompletableFuture<Void> event, long deadlineNanos) {
+    public CompletableFuture<Boolean> until(CompletableFuture<Void> event, long deadlineNanos) {
         if (event.isDone()) {
             return CompletableFuture.completedFuture(true);
         }
@@ -56,7 +55,7 @@ final class ConditionWaiter {
         return outcome;
     }
 
-    boolean isExpired(long deadlineNanos) {
+    public boolean isExpired(long deadlineNanos) {
         return clock.nanos() >= deadlineNanos;
     }
 }

@@ -1,0 +1,41 @@
+package org.pgraft.database.service;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.RestartDecision;
+
+/**
+ * Decides whether a shutdown of this server would end the majority of a cluster that works. It then waits for up to
+ * {@code pgraft.stop_wait}. Without a primary, waiting would help nobody.
+ *
+ * <p>Not thread-safe; the thread of {@link FailoverService}.
+ */
+final class StopGuard {
+    /** The last decision lasts through a change of the leader or the primary. */
+    private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Members that have waited for the same one stop in turn. The first has stopped after this time. */
+    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private long neededNanos;
+    private long untilNanos;
+
+    /**
+     * Returns until when a shutdown waits, unless a later call extends that.
+     *
+     * @param answered whether {@code seen} is a recent answer of the leader
+     */
+    long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
+        if (answered && seen.served()) {
+            final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
+            if (voters.contains(self) && !RestartDecision.canSpare(self, voters, seen)) {
+                neededNanos = now;
+                untilNanos = now + VALID_NANOS + turn;
+            } else {
+                untilNanos = Math.min(untilNanos, neededNanos + turn);
+            }
+        }
+        return untilNanos;
+    }
+}
