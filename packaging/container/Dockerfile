@@ -13,9 +13,11 @@ RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb \
-    libnss-wrapper pgbackrest tini \
+    libnss-wrapper pgbackrest tini xz-utils zstd \
  && install -d -o postgres -g postgres /etc/pgraft-pooler \
- && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/lib/pgraft-certificates /run/postgresql
+ && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/lib/pgraft-certificates /run/postgresql \
+    /var/spool/pgbackrest /var/log/pgbackrest \
+ && rm /etc/pgbackrest.conf
 
 # Without LLVM, PostgreSQL runs all queries without JIT.
 RUN apt-get clean \
@@ -23,7 +25,8 @@ RUN apt-get clean \
     /usr/lib/postgresql/*/lib/bitcode /usr/lib/postgresql/*/lib/llvmjit* /usr/lib/*/libLLVM* /usr/lib/*/libz3.so* \
     /usr/lib/jvm/*/lib/server/classes_nocoops.jsa /usr/share/locale/*/ \
  && find /usr/share/doc /usr/share/man -type f ! -name copyright -delete
-COPY entrypoint /usr/local/bin/pgraft-entrypoint
+COPY entrypoint first-start pooler lib.sh /usr/local/lib/pgraft/
+RUN ln -s /usr/local/lib/pgraft/entrypoint /usr/local/bin/pgraft-entrypoint && mkdir /docker-entrypoint-initdb.d
 
 # A copy, because deleted files would stay in the layers above.
 FROM scratch

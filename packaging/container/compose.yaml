@@ -4,8 +4,12 @@ x-member: &member
   restart: on-failure
   # time to hand over to another member
   stop_grace_period: 1m
-  environment: &environment
+  environment:
+    POSTGRES_USER: ${POSTGRES_USER:-app}
+    POSTGRES_DB: ${POSTGRES_DB:-}
     POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-secret}
+    # Without it, postgres can log in only inside the containers.
+    PGRAFT_SUPERUSER_PASSWORD: ${PGRAFT_SUPERUSER_PASSWORD:-}
 
 # FauxDB, for MongoDB clients. It starts only with "--profile fauxdb". See fauxdb/docs/install.md.
 x-fauxdb: &fauxdb
@@ -14,7 +18,7 @@ x-fauxdb: &fauxdb
   restart: on-failure
   init: true
   environment:
-    <<: *environment
+    POSTGRES_PASSWORD: ${PGRAFT_SUPERUSER_PASSWORD:-}
     FAUXDB_PASSWORD: ${FAUXDB_PASSWORD:-secret}
 
 services:
@@ -43,8 +47,16 @@ services:
   pooler:
     image: pgraft
     restart: on-failure
-    environment: *environment
-    command: pooler --name pooler n1 n2 n3
+    depends_on: {pooler-setup: {condition: service_completed_successfully}}
+    volumes: ["pooler:/etc/pgraft-pooler"]
+    ports: ["127.0.0.1:${PGRAFT_PORT:-6432}:6432"]
+    command: pooler
+  # It creates the role and the files of the pooler, and ends. So the pooler has no credentials of a superuser.
+  pooler-setup:
+    image: pgraft
+    depends_on: [n1, n2, n3]
+    volumes: ["pooler:/etc/pgraft-pooler", "certificates:/var/lib/pgraft-certificates:ro"]
+    command: pooler-setup --name pooler n1 n2 n3
   # MongoDB clients connect to mongodb://f1,f2,f3/?replicaSet=pgraft.
   f1:
     <<: *fauxdb
@@ -57,8 +69,9 @@ services:
     command: n3 member=f3:27017 members=f1:27017,f2:27017,f3:27017
 
 volumes:
-  # Mount it only in the members: its keys give access to all data.
+  # Mount it in no other containers: its keys give access to all data.
   certificates:
   n1:
   n2:
   n3:
+  pooler:

@@ -16,6 +16,7 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.ToolFiles;
+import org.pgraft.tool.sandbox.ContainerLoginCommand;
 import org.pgraft.tool.sandbox.ContainerSetupCommand;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine;
@@ -55,6 +56,7 @@ public final class Pgraft {
         CommandGroup.ALL.forEach(
                 group -> group.commands().forEach(each -> commands.put(each.getKey(), each.getValue())));
         commands.put("container-setup", ContainerSetupCommand.class);
+        commands.put("container-login", ContainerLoginCommand.class);
         return commands;
     }
 

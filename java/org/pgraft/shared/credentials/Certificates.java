@@ -4,12 +4,19 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.io.StringWriter;
 import java.math.BigInteger;
+import java.security.AlgorithmParameters;
 import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
 import java.security.KeyPair;
-import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.interfaces.ECPublicKey;
+import java.security.spec.ECGenParameterSpec;
+import java.security.spec.ECParameterSpec;
+import java.security.spec.ECPoint;
+import java.security.spec.ECPrivateKeySpec;
+import java.security.spec.ECPublicKeySpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
@@ -30,6 +37,9 @@ import org.bouncycastle.cert.X509CertificateHolder;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.crypto.ec.CustomNamedCurves;
+import org.bouncycastle.jcajce.provider.asymmetric.util.EC5Util;
+import org.bouncycastle.math.ec.FixedPointCombMultiplier;
 import org.bouncycastle.openssl.PEMParser;
 import org.bouncycastle.openssl.jcajce.JcaPEMKeyConverter;
 import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
@@ -45,15 +55,21 @@ public final class Certificates {
     /** The clocks of two machines can differ by hours. */
     private static final Duration BACKDATING = Duration.ofDays(1);
 
+    private static final String CURVE = "secp256r1";
     private static final SecureRandom RANDOM = new SecureRandom();
 
     private Certificates() {}
 
     /** Creates a root authority with a unique name. */
     public static CertifiedKey root(Duration validity) throws IOException {
+        return root(validity, randomSeed());
+    }
+
+    /** As above. The same seed of 32 bytes gives the same key and the same name. */
+    static CertifiedKey root(Duration validity, byte[] seed) throws IOException {
         try {
-            final KeyPair key = newKey();
-            final X500Name name = uniqueName("pgraft root");
+            final KeyPair key = keyOf(seed);
+            final X500Name name = uniqueName("pgraft root", key);
             final Date start = Date.from(Instant.now().minus(BACKDATING));
             return sign(asAuthority(builder(name, name, key.getPublic(), start, validity)), key.getPrivate(), key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
@@ -63,9 +79,15 @@ public final class Certificates {
 
     /** Creates an authority with a unique name, which a root has signed. */
     public static CertifiedKey authority(CertifiedKey root, Duration validity) throws IOException {
+        return authority(root, validity, randomSeed());
+    }
+
+    /** As above. The same seed of 32 bytes gives the same key and the same name. */
+    static CertifiedKey authority(CertifiedKey root, Duration validity, byte[] seed) throws IOException {
         try {
-            final KeyPair key = newKey();
-            return sign(asAuthority(below(root, uniqueName("pgraft authority"), key, validity)), signer(root), key);
+            final KeyPair key = keyOf(seed);
+            final X500Name name = uniqueName("pgraft authority", key);
+            return sign(asAuthority(below(root, name, key, validity)), signer(root), key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("could not create an authority: " + e.getMessage(), e);
         }
@@ -85,7 +107,7 @@ public final class Certificates {
                         new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
                 .toArray(GeneralName[]::new);
         try {
-            final KeyPair key = newKey();
+            final KeyPair key = keyOf(randomSeed());
             return sign(
                     below(authority, name(name), key, validity)
                             .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
@@ -121,14 +143,31 @@ public final class Certificates {
         return new JcaPEMKeyConverter().getPrivateKey(key);
     }
 
-    private static X500Name uniqueName(String kind) {
-        return name(kind + " " + HexFormat.of().toHexDigits(RANDOM.nextInt()));
+    private static X500Name uniqueName(String kind, KeyPair key) {
+        final int digits = ((ECPublicKey) key.getPublic()).getW().getAffineX().intValue();
+        return name(kind + " " + HexFormat.of().toHexDigits(digits));
     }
 
-    private static KeyPair newKey() throws GeneralSecurityException {
-        final KeyPairGenerator generator = KeyPairGenerator.getInstance("EC");
-        generator.initialize(256);
-        return generator.generateKeyPair();
+    private static byte[] randomSeed() {
+        final byte[] seed = new byte[32];
+        RANDOM.nextBytes(seed);
+        return seed;
+    }
+
+    /** The private key is the seed, as a number from 1 to the order of the curve minus 1. */
+    private static KeyPair keyOf(byte[] seed) throws GeneralSecurityException {
+        final AlgorithmParameters named = AlgorithmParameters.getInstance("EC");
+        named.init(new ECGenParameterSpec(CURVE));
+        final ECParameterSpec curve = named.getParameterSpec(ECParameterSpec.class);
+        final BigInteger secret = new BigInteger(1, seed)
+                .mod(curve.getOrder().subtract(BigInteger.ONE))
+                .add(BigInteger.ONE);
+        final ECPoint point = EC5Util.convertPoint(new FixedPointCombMultiplier()
+                .multiply(CustomNamedCurves.getByName(CURVE).getG(), secret));
+        final KeyFactory keys = KeyFactory.getInstance("EC");
+        return new KeyPair(
+                keys.generatePublic(new ECPublicKeySpec(point, curve)),
+                keys.generatePrivate(new ECPrivateKeySpec(secret, curve)));
     }
 
     private static X500Name name(String commonName) {

@@ -33,6 +33,11 @@ public record CredentialsDirectory(Path path) {
         return path.resolve("proposed");
     }
 
+    /** Exists if each start derives the credentials from a secret. A new member would not get those of a rotation. */
+    public Path imposed() {
+        return path.resolve("imposed");
+    }
+
     /** The certificate of this member with its authority and its key. One file replaces them atomically. */
     public Path certificate() {
         return path.resolve("member.pem");

@@ -40,6 +40,34 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
         return create(Certificates.root(VALIDITY), random(16));
     }
 
+    /**
+     * Derives credentials from a random secret with HMAC-SHA-256. The certificates differ with each call, but not their
+     * names and keys, so the results accept each other. Needs Bouncy Castle.
+     */
+    public static Generation derive(String secret) throws IOException {
+        final CertifiedKey root = Certificates.root(VALIDITY, part(secret, "root"));
+        return new Generation(
+                root,
+                Certificates.authority(root, VALIDITY, part(secret, "authority")),
+                "pgraft_member_" + HexFormat.of().formatHex(part(secret, "role"), 0, 4),
+                HexFormat.of().formatHex(part(secret, "password"), 0, 24),
+                HexFormat.of().formatHex(part(secret, "status token"), 0, 16));
+    }
+
+    private static byte[] part(String secret, String purpose) {
+        try {
+            return hmac(secret.getBytes(StandardCharsets.UTF_8), purpose);
+        } catch (GeneralSecurityException e) {
+            throw new IllegalStateException("this Java runtime cannot compute HMAC-SHA-256", e);
+        }
+    }
+
+    private static byte[] hmac(byte[] key, String text) throws GeneralSecurityException {
+        final Mac hmac = Mac.getInstance("HmacSHA256");
+        hmac.init(new SecretKeySpec(key, hmac.getAlgorithm()));
+        return hmac.doFinal(text.getBytes(StandardCharsets.US_ASCII));
+    }
+
     /** Creates new credentials for the members, and keeps those of the clients. Needs Bouncy Castle. */
     public Generation renew() throws IOException {
         return create(root, statusToken);
@@ -70,10 +98,8 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
             final byte[] salted = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
                     .generateSecret(new PBEKeySpec(password.toCharArray(), salt, SCRAM_ITERATIONS, 256))
                     .getEncoded();
-            final Mac hmac = Mac.getInstance("HmacSHA256");
-            hmac.init(new SecretKeySpec(salted, hmac.getAlgorithm()));
-            final byte[] clientKey = hmac.doFinal("Client Key".getBytes(StandardCharsets.US_ASCII));
-            final byte[] serverKey = hmac.doFinal("Server Key".getBytes(StandardCharsets.US_ASCII));
+            final byte[] clientKey = hmac(salted, "Client Key");
+            final byte[] serverKey = hmac(salted, "Server Key");
             return "SCRAM-SHA-256$" + SCRAM_ITERATIONS + ":" + base64.encodeToString(salt) + "$"
                     + base64.encodeToString(MessageDigest.getInstance("SHA-256").digest(clientKey)) + ":"
                     + base64.encodeToString(serverKey);

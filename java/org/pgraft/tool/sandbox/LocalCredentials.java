@@ -5,6 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
+import java.util.Optional;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.Roles;
@@ -28,13 +29,13 @@ final class LocalCredentials {
 
     /** Adds what a stopped server lacks. Only one process at a time may use the directory. */
     synchronized void setUp(Path data, String name, String host) throws IOException {
-        final CredentialsDirectory own = new CredentialsDirectory(directory.resolve(name + ".credentials"));
-        if (Files.notExists(own.path())) {
-            DurableFile.createDirectory(own.path());
-            DurableFile.sync(directory);
-        }
+        final CredentialsDirectory own = create(name);
         if (Files.notExists(own.certificate())) {
-            own.install(latest(), name, host);
+            final Optional<SharedCredentials> existing = latest(directory);
+            own.install(
+                    existing.isPresent() ? existing.get() : SharedCredentials.of(clusterId, Generation.create()),
+                    name,
+                    host);
         }
         final Path access = data.resolve("pg_hba.conf");
         if (AccessRule.parse(read(access).lines().toList()).stream().noneMatch(Roles::isForMembers)) {
@@ -46,8 +47,28 @@ final class LocalCredentials {
         }
     }
 
-    /** A member can have missed a rotation. The first member gets new credentials. */
-    private SharedCredentials latest() throws IOException {
+    /** Gives a stopped server the credentials of a secret, instead of those that it has. */
+    void impose(Generation derived, String name, String host) throws IOException {
+        final CredentialsDirectory own = create(name);
+        write(own.imposed(), "");
+        if (Files.notExists(own.certificate()) || !own.read().used().role().equals(derived.role())) {
+            // The certificate is written last, so the next start completes an interrupted change.
+            Files.deleteIfExists(own.certificate());
+            own.install(SharedCredentials.of(clusterId, derived), name, host);
+        }
+    }
+
+    private CredentialsDirectory create(String name) throws IOException {
+        final Path own = directory.resolve(name + ".credentials");
+        if (Files.notExists(own)) {
+            DurableFile.createDirectory(own);
+            DurableFile.sync(directory);
+        }
+        return new CredentialsDirectory(own);
+    }
+
+    /** The credentials of the members in a directory, some of which can have missed a rotation; empty for none. */
+    static Optional<SharedCredentials> latest(Path directory) throws IOException {
         SharedCredentials latest = null;
         for (Path path : DurableFile.list(directory)) {
             final CredentialsDirectory other = new CredentialsDirectory(path);
@@ -55,7 +76,7 @@ final class LocalCredentials {
                 latest = other.read();
             }
         }
-        return latest == null ? SharedCredentials.of(clusterId, Generation.create()) : latest;
+        return Optional.ofNullable(latest);
     }
 
     private static String lines(CredentialsDirectory own) {

@@ -2,6 +2,7 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -66,6 +67,11 @@ public final class RotateCommand implements Action {
         if (machine.node().filter(Node::witness).isPresent()) {
             throw ToolException.usage(
                     "a witness cannot replace the credentials", "Run this command on another member.");
+        }
+        if (Files.exists(machine.credentials().imposed())) {
+            throw ToolException.failed(
+                    "the credentials of these members come from PGRAFT_SECRET",
+                    "Change the secret, and restart all members and poolers at the same time.");
         }
         machine.connect().close();
         local = machine.server().endpoint();

@@ -220,32 +220,30 @@ final class PackageTest extends PackageFixture {
         Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
         String label = "labels: {\"" + ContainerBackend.OWNER + "\": \"" + Owner.self() + "\"}";
         StringBuilder changes = new StringBuilder("networks: {default: {" + label + "}}\nservices:\n");
+        Path scripts = Files.createDirectory(directory.resolve("scripts"));
+        Files.writeString(scripts.resolve("1.sql"), "CREATE TABLE orders AS SELECT 'tent' AS item;");
         for (String name : List.of("n1", "n2", "n3")) {
-            changes.append("  %s: {image: \"%s\", %s}\n".formatted(name, image, label));
+            changes.append("  %s: {image: \"%s\", %s, volumes: [\"%s:/docker-entrypoint-initdb.d:ro\"]}\n"
+                    .formatted(name, image, label, scripts));
         }
+        changes.append("  pooler-setup: {image: \"%s\", %s}\n".formatted(image, label));
         changes.append("  pooler: {image: \"%s\", %s, volumes: [\"%s:/srv/pooler.deb:ro\"]}\n"
                 .formatted(image, label, debianPackage(POOLER)));
         Files.writeString(directory.resolve("changes.yaml"), changes);
 
         opened.add(() -> compose(directory, "down", "--volumes").orFail("down"));
         compose(directory, "up", "--detach").orFail("up");
-        Await.until(
-                "two standbys stream from the primary",
-                () -> compose(
-                                directory,
-                                "exec",
-                                "-T",
-                                "n1",
-                                "psql",
-                                ANY_PRIMARY,
-                                "-XAtqc",
-                                "SELECT 'streaming: ' || count(*) FROM pgraft.failover_status WHERE state ="
-                                        + " 'streaming'")
-                        .text()
-                        .contains("streaming: 2"));
-
-        inService(directory, "n1", "psql", ANY_PRIMARY, "-Xc", "CREATE ROLE shop LOGIN PASSWORD 'change-me'");
-        String shop = "host=pooler user=shop password=change-me dbname=postgres port=";
+        String shop = "host=pooler user=app password=secret dbname=app port=";
+        Await.value(
+                "the application can read its table",
+                () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", "TABLE orders"),
+                rows -> rows.contains("tent"));
+        String logs = compose(directory, "logs").text();
+        assertEquals(2, logs.split("first start: running", -1).length, logs);
+        assertEquals(
+                "",
+                inService(directory, "pooler", "ls", "/var/lib/pgraft-certificates")
+                        .strip());
         String role = "SELECT 'standby: ' || pg_is_in_recovery()";
         Await.until(
                 "the first port is the primary",
@@ -283,9 +281,9 @@ final class PackageTest extends PackageFixture {
         compose(directory, "stop", "pooler").orFail("stop");
         inService(
                 directory,
-                "n1",
+                inService(directory, "n1", "psql", "-XAtc", "SELECT pgraft_primary()")
+                        .strip(),
                 "psql",
-                ANY_PRIMARY,
                 "-Xc",
                 "DROP OWNED BY pgraft_pooler_pooler; DROP ROLE pgraft_pooler_pooler");
     }
@@ -309,6 +307,7 @@ final class PackageTest extends PackageFixture {
                 "sh",
                 "-c",
                 """
+                export PGRAFT_PORT=0
                 docker compose version >/dev/null 2>&1 && exec docker compose "$@"
                 exec docker-compose "$@"
                 """,

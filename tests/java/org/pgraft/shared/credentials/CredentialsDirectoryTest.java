@@ -24,6 +24,28 @@ final class CredentialsDirectoryTest {
     }
 
     @Test
+    void when_members_derive_their_credentials_then_only_the_same_secret_is_accepted(@TempDir Path directory)
+            throws Exception {
+        Generation own = Generation.derive("one secret");
+        credentials.install(SharedCredentials.of("orders", own), "n1", "10.0.0.1");
+        for (String secret : List.of("one secret", "another secret")) {
+            Generation other = Generation.derive(secret);
+            String root = Files.writeString(
+                            directory.resolve("other.crt"), other.root().certificate())
+                    .toString();
+            String chain = credentials.certificate().toString();
+            boolean same = secret.startsWith("one");
+            assertEquals(
+                    same,
+                    Command.run(List.of("openssl", "verify", "-CAfile", root, "-untrusted", chain, chain))
+                                    .status()
+                            == 0);
+            assertEquals(same, own.password().equals(other.password()));
+            assertEquals(same, own.role().equals(other.role()));
+        }
+    }
+
+    @Test
     void when_a_file_has_a_key_then_only_its_owner_can_read_it() throws Exception {
         for (Path file : List.of(credentials.shared(), credentials.certificate())) {
             assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));

@@ -1,0 +1,43 @@
+# What the scripts of the image have in common.
+# shellcheck shell=bash disable=SC2034 # these scripts use the variables
+
+scripts=$(dirname "${BASH_SOURCE[0]}")
+certificates=/var/lib/pgraft-certificates
+first_scripts=/docker-entrypoint-initdb.d
+
+# The comment on the role postgres until the first start is complete; see first-start.
+first_start_due='The first start of the container is due.'
+first_start_begun='The scripts for the first start have begun.'
+
+die() {
+	echo "$1" >&2
+	exit 1
+}
+
+# read_variable NAME: exports NAME, with the content of the file in NAME_FILE if that is set
+read_variable() {
+	local file=$1_FILE value=${!1:-}
+	if [ -n "${!file:-}" ]; then
+		[ -z "$value" ] || die "both $1 and $file are set: remove one of them"
+		[ -r "${!file}" ] || die "could not read ${!file}, which $file names"
+		value=$(<"${!file}")
+	fi
+	export "$1=$value"
+	unset "$file"
+}
+
+# PostgreSQL needs a name for its user id, and admits the user postgres without a password.
+name_user() {
+	[ "$EUID" != 0 ] && [ "$(id -un 2>/dev/null)" != postgres ] || return 0
+	export HOME=/var/lib/postgresql LD_PRELOAD=libnss_wrapper.so
+	export NSS_WRAPPER_PASSWD=/run/postgresql/passwd NSS_WRAPPER_GROUP=/etc/group
+	echo "postgres:x:$EUID:${GROUPS[0]}::$HOME:/bin/bash" >"$NSS_WRAPPER_PASSWD"
+}
+
+# make_private PATH...: fsGroup of Kubernetes makes all files of a volume writable for the group, at each start.
+make_private() {
+	local path
+	for path; do
+		[ ! -O "$path" ] || [ -z "$(find "$path" -maxdepth 0 -perm -g=w)" ] || chmod -R go-rwx "$path"
+	done
+}
