@@ -41,7 +41,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
 	panels check check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom \
-	dist clean headers help FORCE require-server require-jdk
+	chart kubernetes dist clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -174,6 +174,13 @@ bench: all ## measure the performance, compared with etcd and Patroni (PARTS=nam
 		$(if $(MEGABYTES),-Dpgraft.bench.megabytes=$(MEGABYTES)) $(if $(TABLES),-Dpgraft.bench.tables=$(TABLES)) \
 		-Dpgraft.bench.output=$(PGRAFT_TARGET)/bench
 
+chart: ## lint and render the Helm chart
+	@tests/kubernetes/render
+
+kubernetes: all ## test the Helm chart on a Kubernetes with one node (TEST=Name)
+	@tests/kubernetes/run $(MAVEN) test -Dtest.groups=kubernetes -Dtest.excludedGroups= \
+		-Dtest.options='$(LIGHT_JVM)' $(SELECTED)
+
 panels: all ## create the picture of the dashboard for docs/reference/metrics.md
 	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} tests/with_servers $(MAVEN) test \
 		-Dtest.groups=panels -Dtest.excludedGroups=
@@ -206,9 +213,10 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 # Man pages must not cause warnings in man, nor in mandoc if it is installed.
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
-	shellcheck -x -P scripts scripts/* .ci/run packaging/container/entrypoint tests/*/run tests/assertions/server \
+	shellcheck -x -P scripts scripts/* .ci/run tests/*/run tests/assertions/server \
+		$(addprefix packaging/container/,entrypoint first-start pooler lib.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
-		tests/with_servers tests/when_idle tests/patched_build \
+		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
 		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)

@@ -62,6 +62,7 @@ nav:
       - Set up:
           - TLS: how-to/tls.md
           - Containers: how-to/containers.md
+          - Kubernetes: how-to/kubernetes.md
           - systemd: how-to/systemd.md
       - Applications:
           - Connect applications: how-to/connect-applications.md

@@ -48,7 +48,9 @@ public final class TableLoad {
         this.pauseMillis = pauseMillis;
     }
 
-    private interface Connector {
+    /** Opens the session of a client. */
+    @FunctionalInterface
+    public interface Connector {
         Session connect() throws SQLException;
     }
 
@@ -96,7 +98,13 @@ public final class TableLoad {
     /** As above, through a pooler, and with another table. */
     public static TableLoad through(TestPooler pooler, int clients, long pauseMillis, Scenario scenario)
             throws Exception {
-        return run(new TableLoad(pooler::connect, pooler::connect, pauseMillis), clients, scenario);
+        return through(pooler::connect, clients, pauseMillis, scenario);
+    }
+
+    /** As above, with any connections. */
+    public static TableLoad through(Connector connector, int clients, long pauseMillis, Scenario scenario)
+            throws Exception {
+        return run(new TableLoad(connector, connector, pauseMillis), clients, scenario);
     }
 
     private static TableLoad run(TableLoad load, int clients, Scenario scenario) throws Exception {

@@ -1,0 +1,39 @@
+{{- if .Values.networkPolicy.enabled }}
+{{- $name := include "pgraft.name" . }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-member
+spec:
+  podSelector:
+    matchLabels: {{- include "pgraft.labels" (list . "member") | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - ports: [{port: 5432}, {port: 7001}]
+      from:
+        - podSelector:
+            matchLabels: {{- include "pgraft.labels" (list . "member") | nindent 14 }}
+    - ports: [{port: 5432}]
+      from:
+        - podSelector:
+            matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 14 }}
+    {{- with .Values.networkPolicy.monitoring }}
+    - ports: [{port: 9100}]
+      from: {{ toJson . }}
+    {{- end }}
+---
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ $name }}-pooler
+spec:
+  podSelector:
+    matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 6 }}
+  policyTypes: [Ingress]
+  {{- /* A rule without peers would admit everybody. */}}
+  {{- with .Values.networkPolicy.clients }}
+  ingress:
+    - ports: [{port: 6432}, {port: 6433}, {port: 6434}]
+      from: {{ toJson . }}
+  {{- end }}
+{{- end }}
