@@ -86,6 +86,17 @@ final class FirstStartTest extends PackageFixture {
                 "f|t", sql(member, "SELECT rolsuper, rolpassword IS NULL FROM pg_authid WHERE rolname = 'my shop'"));
     }
 
+    @Test
+    void when_the_server_has_another_port_and_no_failover_then_the_role_is_created() throws Exception {
+        GenericContainer<?> member = member().withCommand("-c", "port=5433", "-c", "pgraft.name=localhost");
+        member.start();
+
+        Await.until(
+                "the role can log in",
+                () -> execute(member, "postgres", "psql", LOGIN + " port=5433", "-XAtc", "SELECT user")
+                        .equals("my shop"));
+    }
+
     @ParameterizedTest
     @CsvSource({
         "POSTGRES_PASSWORD_FILE=/etc/hostname, both POSTGRES_PASSWORD and POSTGRES_PASSWORD_FILE are set",
