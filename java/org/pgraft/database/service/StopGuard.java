@@ -7,7 +7,7 @@ import org.pgraft.database.rules.RestartDecision;
 
 /**
  * Decides whether a shutdown of this server would end the majority of a cluster that works. It then waits for up to
- * {@code pgraft.stop_wait}. Without a primary, waiting would help nobody.
+ * {@code pgraft.stop_wait}. Without a primary, waiting would not help.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */

@@ -29,7 +29,9 @@ final class SameSettings {
             "archive_mode",
             "archive_command",
             "data_checksums",
-            "pgraft.pooler_timeout");
+            "pgraft.pooler_timeout",
+            "pgraft.stop_wait",
+            "pgraft.members_file");
 
     /** The codes in {@code sql/doctor.sql} whose subjects are settings. */
     private static final String OVERRIDDEN = "setting_overridden";
