@@ -55,6 +55,8 @@ final class IsolatedPrimaryTest extends ClusterTest {
         isolated.rows("CREATE TABLE item (number int)");
         // otherwise no standby could take over
         cluster.awaitRecordedQuorum();
+        // Another test restarts this engine, which decides nothing before it has applied the log. A put waits for that.
+        isolated.put("applied", "yes");
         try (Session idle = isolated.connect();
                 Session reader = isolated.connect();
                 Session writer = isolated.connect()) {
