@@ -53,6 +53,12 @@ AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership_by_name'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_transfer_leadership(text) IS 'transfer leadership to the named member';
 
+CREATE FUNCTION pgraft_confirm_version(version text) RETURNS boolean
+AS 'MODULE_PATHNAME', 'pgraft_confirm_version'
+LANGUAGE C VOLATILE PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_confirm_version(text) IS
+    'raise the version of the cluster; older members cannot start afterwards; returns false if it is not lower';
+
 CREATE FUNCTION pgraft_snapshot() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_snapshot'
 LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE;
@@ -79,6 +85,7 @@ REVOKE ALL ON FUNCTION
     pgraft_remove_node(text, boolean),
     pgraft_transfer_leadership(integer),
     pgraft_transfer_leadership(text),
+    pgraft_confirm_version(text),
     pgraft_snapshot(),
     pgraft_test(),
     pgraft_set_debug(boolean)

@@ -24,9 +24,11 @@ SELECT checks.*
 /* ----- this member ----- */
 
 ('the extension', true, 5, $$
-    SELECT $1, $1 || ': the extension and the library have different versions', 'Run ALTER EXTENSION pgraft UPDATE.'
-      FROM pg_available_extensions
-     WHERE name = 'pgraft' AND installed_version <> default_version
+    SELECT $1, format('%s: the extension has version %s, but the cluster has %s', $1, extversion, cluster_version),
+           'Run pgraft confirm-version.'
+      FROM pg_extension, pgraft_node_status()
+     WHERE extname = 'pgraft'
+       AND string_to_array(extversion, '.')::integer[] < string_to_array(cluster_version, '.')::integer[]
 $$),
 
 -- With failover and a leader, the check of the servers reports what pgraft.problem contains.
@@ -119,6 +121,16 @@ $$),
     SELECT NULL, format('the cluster has %s members', voters),
            'Use an odd number of members. With one member less, the cluster survives as many failures.'
       FROM votes WHERE NOT too_few AND voters % 2 = 0
+$$),
+
+('the versions', has_leader, 5, $$
+    SELECT NULL,
+           CASE count(DISTINCT version) WHEN 1 THEN format('the upgrade to pgraft %s is not confirmed', min(version))
+                ELSE 'the members run different versions of pgraft' END,
+           CASE count(DISTINCT version) WHEN 1 THEN 'To finish it, run pgraft confirm-version.'
+                ELSE 'Install the same version on all machines, and restart the servers. See pgraft status.' END
+      FROM pgraft_members(), pgraft_node_status()
+    HAVING bool_or(version <> cluster_version)
 $$),
 
 ('the store', has_leader, 5, $$

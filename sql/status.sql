@@ -69,7 +69,8 @@ CREATE FUNCTION pgraft_node_status(
     OUT jvm_heap_used bigint,
     OUT jvm_heap_max bigint,
     OUT name text,
-    OUT leader_name text)
+    OUT leader_name text,
+    OUT cluster_version text)
 AS 'MODULE_PATHNAME', 'pgraft_node_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_node_status() IS 'status of this node; null means unknown';
@@ -89,7 +90,8 @@ CREATE FUNCTION pgraft_members() RETURNS TABLE (
     last_contact_ms bigint,
     store_size bigint,
     uptime_ms bigint,
-    age_ms bigint)
+    age_ms bigint,
+    version text)
 AS 'MODULE_PATHNAME', 'pgraft_members'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
 COMMENT ON FUNCTION pgraft_members() IS 'members, as last measured by the leader; null means unknown';

@@ -51,6 +51,7 @@
 	OP(KEY_GRANT, "key_grant", 12) \
 	OP(KEY_REVOKE, "key_revoke", 13) \
 	OP(KEY_ENFORCE, "key_enforce", 14) \
+	OP(CONFIRM_VERSION, "confirm_version", 15) \
 	OP(LEASE_KEEP_ALIVE, "lease_keep_alive", 30) \
 	OP(LEASE_LIST, "lease_list", 31) \
 	OP(LEASE_KEYS, "lease_keys", 32) \

@@ -154,6 +154,7 @@ typedef struct PgraftStatus
 							* connections, 0: it does not now */
 	char message[1024];	   /* UTF-8, NUL-terminated */
 	char cluster_id[128];
+	char cluster_version[16];
 	char metrics_message[256];
 } PgraftStatus;
 
@@ -182,6 +183,7 @@ typedef struct PgraftMember
 	int64 uptime_ms;
 	char host[256];
 	char name[64];
+	char version[16];
 	int64 health; /* a PgraftHealth */
 } PgraftMember;
 

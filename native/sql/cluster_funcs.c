@@ -25,6 +25,7 @@ PG_FUNCTION_INFO_V1(pgraft_remove_node);
 PG_FUNCTION_INFO_V1(pgraft_remove_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_transfer_leadership);
 PG_FUNCTION_INFO_V1(pgraft_transfer_leadership_by_name);
+PG_FUNCTION_INFO_V1(pgraft_confirm_version);
 PG_FUNCTION_INFO_V1(pgraft_snapshot);
 PG_FUNCTION_INFO_V1(pgraft_test);
 PG_FUNCTION_INFO_V1(pgraft_set_debug);
@@ -228,6 +229,18 @@ Datum
 pgraft_transfer_leadership_by_name(PG_FUNCTION_ARGS)
 {
 	return transfer_leadership(fcinfo, name_argument(fcinfo, "name", 0));
+}
+
+Datum
+pgraft_confirm_version(PG_FUNCTION_ARGS)
+{
+	StringInfoData request;
+	PgraftBytes version = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT, "version");
+
+	pgraft_prevent_write("pgraft_confirm_version()");
+	pgraft_wire_begin(&request, PGRAFT_OP_CONFIRM_VERSION);
+	pgraft_wire_put_bytes(&request, version);
+	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
 }
 
 Datum

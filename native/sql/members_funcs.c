@@ -59,6 +59,7 @@ pgraft_members(PG_FUNCTION_ARGS)
 	{
 		const PgraftMember *member = &status.members[i];
 		char *name = pgraft_lossy_text(member->name, sizeof(member->name));
+		char *version = pgraft_lossy_text(member->version, sizeof(member->version));
 
 		pgraft_row_add_int(&row, member->node_id, true);
 		pgraft_row_add_text(&row, name, name[0] != '\0');
@@ -75,6 +76,7 @@ pgraft_members(PG_FUNCTION_ARGS)
 		pgraft_row_add_bigint(&row, member->store_size, true);
 		pgraft_row_add_bigint(&row, member->uptime_ms, true);
 		pgraft_row_add_bigint(&row, measurement_age_ms(&status), true);
+		pgraft_row_add_text(&row, version, version[0] != '\0');
 		pgraft_row_emit(fcinfo, &row);
 	}
 	return (Datum) 0;

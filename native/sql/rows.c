@@ -1,6 +1,10 @@
 /*
  * rows.c
  *	  Result rows of SQL functions, built column by column.
+ *
+ * During an upgrade, the library and the declarations of the functions have different
+ * versions.  A later version only appends columns.  So a column that is not declared is
+ * left out, and one that the library lacks is null.
  */
 #include "prelude.h"
 
@@ -49,14 +53,22 @@ pgraft_row_add_time(PgraftRow *row, int64 unix_ms, bool known)
 	pgraft_row_add(row, TimestampTzGetDatum(pgraft_timestamp(unix_ms)), known);
 }
 
+static void
+fill_declared(PgraftRow *row, TupleDesc declared)
+{
+	if (declared->natts > PGRAFT_ROW_COLUMNS_MAX)
+		elog(ERROR, "a result must not have more than %d columns", PGRAFT_ROW_COLUMNS_MAX);
+	while (row->columns < declared->natts)
+		pgraft_row_add(row, (Datum) 0, false);
+}
+
 /* Adds the row to the result of a set-returning function and starts the next one. */
 void
 pgraft_row_emit(FunctionCallInfo fcinfo, PgraftRow *row)
 {
 	ReturnSetInfo *result = (ReturnSetInfo *) fcinfo->resultinfo;
 
-	if (row->columns != result->setDesc->natts)
-		elog(ERROR, "a row has %d columns instead of %d", row->columns, result->setDesc->natts);
+	fill_declared(row, result->setDesc);
 	tuplestore_putvalues(result->setResult, result->setDesc, row->values, row->nulls);
 	row->columns = 0;
 }
@@ -69,7 +81,6 @@ pgraft_row_return(FunctionCallInfo fcinfo, PgraftRow *row)
 
 	if (get_call_result_type(fcinfo, NULL, &descriptor) != TYPEFUNC_COMPOSITE)
 		elog(ERROR, "return type must be a row type");
-	if (row->columns != descriptor->natts)
-		elog(ERROR, "a row has %d columns instead of %d", row->columns, descriptor->natts);
+	fill_declared(row, descriptor);
 	return HeapTupleGetDatum(heap_form_tuple(BlessTupleDesc(descriptor), row->values, row->nulls));
 }

@@ -2,7 +2,7 @@
 #ifndef PGRAFT_ROWS_H
 #define PGRAFT_ROWS_H
 
-#define PGRAFT_ROW_COLUMNS_MAX 40
+#define PGRAFT_ROW_COLUMNS_MAX 64
 
 /* A row that is being built.  Initialize it with {.columns = 0}. */
 typedef struct PgraftRow

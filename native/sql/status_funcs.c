@@ -100,6 +100,7 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	bool snapshot;
 	int64 lease = pgraft_leader_lease_remaining();
 	char *cluster_id;
+	char *version;
 	char *message;
 	char *metrics;
 
@@ -110,6 +111,7 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	stored = known && page->store_generation != 0 && page->revision >= 0;
 	snapshot = known && page->snapshot_time_ms > 0;
 	cluster_id = pgraft_lossy_text(page->cluster_id, sizeof(page->cluster_id));
+	version = pgraft_lossy_text(page->cluster_version, sizeof(page->cluster_version));
 	message = pgraft_lossy_text(page->message, sizeof(page->message));
 	metrics = pgraft_lossy_text(page->metrics_message, sizeof(page->metrics_message));
 
@@ -152,6 +154,7 @@ pgraft_node_status(PG_FUNCTION_ARGS)
 	pgraft_row_add_bigint(&row, page->jvm_heap_max, known);
 	add_name(&row, &status, page->node_id, known);
 	add_name(&row, &status, page->leader_id, known);
+	pgraft_row_add_text(&row, version, stored);
 	PG_RETURN_DATUM(pgraft_row_return(fcinfo, &row));
 }
 

@@ -1,5 +1,8 @@
 package org.pgraft.store;
 
+import org.pgraft.node.protocol.AdminRequest;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +17,6 @@ import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Request;
-import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.CorruptFileException;
@@ -23,8 +25,9 @@ import org.pgraft.shared.os.CorruptFileException;
  * Applies log entries in a write transaction.
  *
  * <p>The result depends only on the entry and the state before it, never on a clock, a random value or the local node.
- * So all nodes have the same state after each entry. An invalid or rejected request has an error as its response, the
- * same on all nodes. Any other failure is an exception: the transaction must then not be committed, and this object
+ * So all nodes have the same state after each entry. A rejected request has an error as its response, the
+ * same on all nodes. An entry that this node cannot decode has no result, because other members may have applied it.
+ * This and any other failure is an exception: the transaction must then not be committed, and this object
  * must not be used again.
  *
  * <p>Not thread-safe; apply thread only.
@@ -71,13 +74,21 @@ final class Applier {
         this.keyGrants = keyGrants;
     }
 
-    /** Applies one entry. The caller writes the applied position. Several entries can have the same transaction. */
-    BatchResult apply(Txn<ByteBuffer> txn, LogPosition at, ByteBuffer entry) {
+    /**
+     * Applies one entry. The caller writes the applied position. Several entries can have the same transaction.
+     *
+     * @throws LaterVersionException if this version does not understand the entry. The leader has decoded it, and the
+     *     log has checksums, so there is no other reason
+     */
+    BatchResult apply(Txn<ByteBuffer> txn, LogPosition at, ByteBuffer entry) throws LaterVersionException {
         final Batch batch;
+        final List<Request> requests;
         try {
             batch = Batch.decode(entry);
+            requests = batch.decodeRequests();
         } catch (PgraftException e) {
-            return new BatchResult(at.index(), at.term(), List.of(Responses.error(e.failure())));
+            throw new LaterVersionException(
+                    "log entry " + at.index() + " needs a later version of pgraft (" + e.getMessage() + ")");
         }
         if (members.retired(batch.node(), batch.start())) {
             return tooOld(batch, at);
@@ -86,7 +97,7 @@ final class Applier {
             case REPEATED -> storedResult(txn, batch);
             case TOO_OLD -> tooOld(batch, at);
             case NEW -> {
-                final BatchResult result = new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses());
+                final BatchResult result = new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses(requests));
                 if (!members.retired(batch.node(), batch.start())) {
                     dedupe.store(txn, batch, result.encode());
                 }
@@ -119,7 +130,7 @@ final class Applier {
 
     @FunctionalInterface
     private interface Change {
-        void apply() throws PgraftException;
+        void apply() throws PgraftException, LaterVersionException;
     }
 
     /** The state while one entry is applied. */
@@ -144,12 +155,11 @@ final class Applier {
             this.quota = new Quota(keys, counters);
         }
 
-        List<ByteBuffer> responses() {
-            final List<ByteBuffer> requests = batch.requests();
+        List<ByteBuffer> responses(List<Request> requests) throws LaterVersionException {
             final List<ByteBuffer> responses = new ArrayList<>(requests.size());
             bytesLeft = Limits.BATCH_RESULT_BYTES_MAX - requests.size() * SHORT_RESPONSE_BYTES;
             try (keys) {
-                for (ByteBuffer request : requests) {
+                for (Request request : requests) {
                     final ByteBuffer response = respond(request);
                     bytesLeft -= Math.max(0, response.remaining() - SHORT_RESPONSE_BYTES);
                     responses.add(response);
@@ -160,23 +170,15 @@ final class Applier {
             return responses;
         }
 
-        private ByteBuffer respond(ByteBuffer bytes) {
+        private ByteBuffer respond(Request request) throws LaterVersionException {
             try {
-                final Request request = grants.authorize(Requests.decode(bytes));
-                if (!(request.op() instanceof Op.Log op)) {
-                    throw new PgraftException(
-                            SqlState.BAD_ARGUMENT, request.type() + " request is not allowed in the log");
-                }
-                members.requireLevel(op, counters.levelUsed());
-                final ByteBuffer response = apply(op, request);
-                counters.useLevel(op.featureLevel());
-                return response;
+                return apply((Op.Log) request.op(), grants.authorize(request));
             } catch (PgraftException e) {
                 return Responses.error(e.failure());
             }
         }
 
-        private ByteBuffer apply(Op.Log op, Request request) throws PgraftException {
+        private ByteBuffer apply(Op.Log op, Request request) throws PgraftException, LaterVersionException {
             return switch (op) {
                 case PUT -> put((Request.Put) request);
                 case DELETE -> delete((Request.Delete) request);
@@ -189,10 +191,10 @@ final class Applier {
                 case KEY_GRANT -> changed(grants.grant((GrantRequest.Grant) request));
                 case KEY_REVOKE -> changed(grants.revoke((GrantRequest.Revoke) request));
                 case KEY_ENFORCE -> changed(grants.enforce((GrantRequest.Enforce) request));
+                case CONFIRM_VERSION -> changed(confirm(((AdminRequest.ConfirmVersion) request).version()));
                 case ACQUIRE -> internal(() -> leaderLease.acquire(txn, (Request.Acquire) request, at.term()));
                 case RELEASE -> internal(() -> leaderLease.release(txn, (Request.Release) request));
-                case NODE_START ->
-                    internal(() -> members.start(txn, (Request.NodeStart) request, counters.levelUsed()));
+                case NODE_START -> internal(() -> startNode((Request.NodeStart) request));
                 case NODE_REMOVED -> internal(() -> removeNode((Request.NodeRemoved) request));
                 case SET_QUOTA -> internal(() -> setQuota(((Request.SetQuota) request).bytes()));
                 case LEASE_EXPIRE -> internal(() -> ttlLeaseChanges.expire((LeaseRequest.Expire) request, at.term()));
@@ -202,13 +204,26 @@ final class Applier {
         }
 
         /** Applies a request of the engine. The response is always the index of the entry. */
-        private ByteBuffer internal(Change change) throws PgraftException {
+        private ByteBuffer internal(Change change) throws PgraftException, LaterVersionException {
             change.apply();
             return Responses.number(at.index());
         }
 
         private ByteBuffer changed(boolean changed) {
             return Responses.begin().flag(changed).done();
+        }
+
+        private boolean confirm(Version version) throws PgraftException, LaterVersionException {
+            members.requireVersion(version);
+            return counters.raise(version);
+        }
+
+        /** A new cluster has the version of its first member. */
+        private void startNode(Request.NodeStart start) throws PgraftException, LaterVersionException {
+            if (members.all().isEmpty()) {
+                counters.raise(start.version());
+            }
+            members.start(txn, start, counters.version());
         }
 
         private void removeNode(Request.NodeRemoved removed) {

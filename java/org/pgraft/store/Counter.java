@@ -1,9 +1,10 @@
 package org.pgraft.store;
 
+import org.pgraft.shared.version.Version;
 /** The counters in the table "meta". Each is stored under its name, in 8 bytes. */
 enum Counter {
-    /** Version of the layout, and the feature level that a node needs. */
-    FORMAT("format", Layout.FORMAT_FIRST),
+    /** The version of the cluster, and so of the layout. It is read first, and its format never changes. */
+    VERSION("version", Version.V1_0.number()),
     /** Revision of the last change; 1 in an empty store, as in etcd. */
     REVISION("revision", 1),
     /** The oldest revision that can be read. */

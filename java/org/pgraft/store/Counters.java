@@ -1,5 +1,8 @@
 package org.pgraft.store;
 
+import java.io.UncheckedIOException;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
@@ -39,16 +42,22 @@ public final class Counters {
         values[counter.ordinal()] += number;
     }
 
-    /**
-     * Records that an operation of this feature level was applied. Nodes with a lower level are rejected from then on.
-     */
-    void useLevel(int level) {
-        set(Counter.FORMAT, Math.max(levelUsed(), level));
+    /** The version of the cluster. */
+    Version version() {
+        return new Version((int) get(Counter.VERSION));
     }
 
-    /** The feature level that a node needs to read this store. It is also the version of the layout. */
-    int levelUsed() {
-        return (int) get(Counter.FORMAT);
+    /**
+     * Raises the version of the cluster. Returns false if it is not lower.
+     *
+     * @throws LaterVersionException if this node does not have the version
+     */
+    boolean raise(Version wanted) throws LaterVersionException {
+        if (!wanted.isAfter(version())) {
+            return false;
+        }
+        set(Counter.VERSION, wanted.requireKnown("the cluster").number());
+        return true;
     }
 
     public LogPosition position() {
@@ -65,24 +74,25 @@ public final class Counters {
     /**
      * Reads all values.
      *
-     * @throws java.io.UncheckedIOException if a value is missing or the layout is not supported
+     * @throws UncheckedIOException if a value is missing, or with a {@link LaterVersionException}
      */
     public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
+        try {
+            new Version((int) read(txn, meta, Counter.VERSION)).requireKnown("the store");
+        } catch (LaterVersionException e) {
+            throw new UncheckedIOException(e.getMessage(), e);
+        }
         for (Counter counter : ALL) {
             final long number = read(txn, meta, counter);
             values[counter.ordinal()] = number;
             stored[counter.ordinal()] = number;
-        }
-        if (get(Counter.FORMAT) < Layout.FORMAT_FIRST || get(Counter.FORMAT) > Layout.FORMAT) {
-            throw CorruptFileException.unchecked("layout version " + get(Counter.FORMAT)
-                    + " is not supported; the newest supported version is " + Layout.FORMAT);
         }
     }
 
     /**
      * Reads one value.
      *
-     * @throws java.io.UncheckedIOException if it is missing
+     * @throws UncheckedIOException if it is missing
      */
     static long read(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta, Counter counter) {
         final ByteBuffer found = meta.get(txn, KEYS[counter.ordinal()]);

@@ -1,19 +1,11 @@
 package org.pgraft.store;
 
-import org.pgraft.node.protocol.FeatureLevel;
-
 /**
  * The layout of the environment; docs/architecture/store.md describes it. C code also reads it
- * (native/store/store_layout.c), so it changes only together with {@link #FORMAT}. All numbers are big-endian.
+ * (native/store/store_layout.c), so it changes only with the version of the cluster. All numbers are big-endian.
  * Stateless.
  */
 final class Layout {
-    /** The newest version of the layout. */
-    static final long FORMAT = FeatureLevel.CURRENT;
-
-    /** The oldest version, also that of a new store. */
-    static final long FORMAT_FIRST = FeatureLevel.VERSION_1_0;
-
     /**
      * A position: revision and number within it. It is the key of a record. Its complement is a duplicate of the key in
      * the key table.

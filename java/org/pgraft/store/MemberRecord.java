@@ -1,5 +1,6 @@
 package org.pgraft.store;
 
+import org.pgraft.shared.version.Version;
 import java.net.InetSocketAddress;
 import java.util.UUID;
 import org.pgraft.node.protocol.Request;
@@ -12,7 +13,7 @@ import org.pgraft.node.protocol.Request;
  * @param host the host at which other members connect to it
  * @param port the port at which other members connect to it
  * @param name its name, may be empty
- * @param featureLevel the highest {@link org.pgraft.node.protocol.FeatureLevel} that it supports
+ * @param version the version of pgraft with which it has last started
  * @param removed whether it was removed from the cluster
  * @param retiredStart the last run with the previous directory, whose batches are rejected; {@link #NO_START} if there
  *     is none
@@ -24,7 +25,7 @@ public record MemberRecord(
         String host,
         int port,
         String name,
-        int featureLevel,
+        Version version,
         boolean removed,
         long retiredStart) {
     /** The number of no run. */
@@ -35,7 +36,7 @@ public record MemberRecord(
 
     static MemberRecord neverStarted(Request.NodeRemoved request) {
         return new MemberRecord(
-                request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", 0, false, NO_START);
+                request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", Version.V1_0, false, NO_START);
     }
 
     /** The same member at another address. */
@@ -47,13 +48,13 @@ public record MemberRecord(
                 address.getHostString(),
                 address.getPort(),
                 name,
-                featureLevel,
+                version,
                 removed,
                 retiredStart);
     }
 
     MemberRecord asRemoved() {
-        return new MemberRecord(node, directory, start, host, port, name, featureLevel, true, retiredStart);
+        return new MemberRecord(node, directory, start, host, port, name, version, true, retiredStart);
     }
 
     /** Whether a directory belongs to another server than this member. False if the member's directory is not known. */

@@ -1,9 +1,10 @@
 package org.pgraft.store;
 
+import java.util.stream.Collectors;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
-import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.TreeMap;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
@@ -11,7 +12,6 @@ import org.lmdbjava.Txn;
 import org.pgraft.node.proto.MemberProtos.MemberRecordProto;
 import org.pgraft.node.protocol.Incarnations;
 import org.pgraft.node.protocol.Messages;
-import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.SqlState;
@@ -52,30 +52,25 @@ final class MemberTable {
     }
 
     /**
-     * Checks that every member supports an operation. Otherwise the stores of the members would diverge.
+     * Checks that all members have last started with this version, or a later one.
      *
-     * @param levelUsed the feature level that the store already requires; {@link #start} rejects older members
-     * @throws PgraftException if a member runs an older version
+     * @throws PgraftException if one has not
      */
-    void requireLevel(Op.Log op, int levelUsed) throws PgraftException {
-        if (op.featureLevel() <= levelUsed) {
-            return;
-        }
-        final Optional<MemberRecord> oldest = oldest();
-        if (oldest.isPresent() && oldest.get().featureLevel() < op.featureLevel()) {
+    void requireVersion(Version wanted) throws PgraftException {
+        final List<MemberRecord> current =
+                all.stream().filter(member -> !member.removed()).toList();
+        final String older = current.stream()
+                .filter(member -> wanted.isAfter(member.version()))
+                .map(member -> member.version() + " on " + label(member))
+                .collect(Collectors.joining(", "));
+        if (current.isEmpty() || !older.isEmpty()) {
             throw new PgraftException(
-                    SqlState.NOT_SUPPORTED,
-                    "not every member of the cluster supports " + op.type() + " requests",
-                    "An older version of pgraft runs on " + label(oldest.get()) + ".",
-                    "Install the same version on every node and restart them one after the other.");
+                    SqlState.WRONG_STATE,
+                    "not all members run pgraft " + wanted,
+                    current.isEmpty() ? "No member has registered yet." : "Older versions: " + older + ".",
+                    "Install the new version on all machines, and restart the servers. Start or remove members that"
+                            + " are down.");
         }
-    }
-
-    /** The registered member with the lowest feature level; empty if there is none. */
-    private Optional<MemberRecord> oldest() {
-        return all.stream()
-                .filter(member -> !member.removed())
-                .min(Comparator.comparingInt(MemberRecord::featureLevel));
     }
 
     /**
@@ -90,29 +85,21 @@ final class MemberTable {
     /**
      * Registers the start of a node. A node id keeps the address of its first registration.
      *
-     * <p>A node with an older version may have skipped log entries that it does not know, before it was rejected. So
-     * its level is recorded, and its directory is rejected from then on, even with a newer version.
-     *
-     * @param levelUsed the feature level that the store requires
+     * @param cluster the version of the cluster
      * @throws PgraftException if the node must not participate
      */
-    void start(Txn<ByteBuffer> txn, Request.NodeStart request, int levelUsed) throws PgraftException {
-        final MemberRecord known = members.get(request.node());
-        final boolean tooOld = request.featureLevel() < levelUsed;
-        if (tooOld && (known == null || known.removed())) {
-            throw tooOld(request);
+    void start(Txn<ByteBuffer> txn, Request.NodeStart request, Version cluster) throws PgraftException {
+        if (cluster.isAfter(request.version())) {
+            throw refused(
+                    NodeLabels.of(request.node(), request.name()) + " runs pgraft " + request.version()
+                            + ", but the cluster needs " + cluster,
+                    LaterVersionException.HINT);
         }
+        final MemberRecord known = members.get(request.node());
         long retired = MemberRecord.NO_START;
         if (known != null) {
             check(known, request);
             retired = known.removed() ? known.start() : known.retiredStart();
-            if (!known.removed() && known.featureLevel() < levelUsed) {
-                throw refused(
-                        label(known)
-                                + " was started with a version of pgraft that is too old for this cluster, and its"
-                                + " store may be incomplete",
-                        "Remove the node, and add it again with an empty pgraft directory.");
-            }
         }
         write(
                 txn,
@@ -123,21 +110,9 @@ final class MemberTable {
                         known == null ? request.host() : known.host(),
                         known == null ? request.port() : known.port(),
                         request.name(),
-                        request.featureLevel(),
+                        request.version(),
                         false,
                         retired));
-        if (tooOld) {
-            throw tooOld(request);
-        }
-    }
-
-    private static PgraftException tooOld(Request.NodeStart request) {
-        return refused(
-                NodeLabels.of(request.node(), request.name())
-                        + " runs a version of pgraft that is too old for this cluster",
-                "The cluster uses features of a later version, and the store of this node may be incomplete. Remove"
-                        + " the node, install the version of the other members, and add the node again with an empty"
-                        + " pgraft directory.");
     }
 
     private static void check(MemberRecord known, Request.NodeStart request) throws PgraftException {
@@ -203,7 +178,7 @@ final class MemberTable {
                 .setHost(member.host())
                 .setPort(member.port())
                 .setName(member.name())
-                .setFeatureLevel(member.featureLevel())
+                .setVersion(member.version().number())
                 .setRemoved(member.removed())
                 .setRetiredStart(member.retiredStart()));
         table.reserve(txn, key.putInt(0, member.node()), bytes.remaining()).put(bytes);
@@ -221,7 +196,7 @@ final class MemberTable {
                     in.getHost(),
                     in.getPort(),
                     in.getName(),
-                    in.getFeatureLevel(),
+                    new Version(in.getVersion()),
                     in.getRemoved(),
                     in.getRetiredStart());
         } catch (PgraftException e) {

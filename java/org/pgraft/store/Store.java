@@ -1,5 +1,7 @@
 package org.pgraft.store;
 
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -75,6 +77,7 @@ public final class Store implements AutoCloseable {
 
     /** The published state after one entry. */
     private record Published(
+            Version version,
             StoreStats stats,
             Optional<LeaderLeaseRecord> lease,
             VersionedRecord failover,
@@ -166,6 +169,7 @@ public final class Store implements AutoCloseable {
 
     private void publish(List<MemberRecord> all) {
         published = new Published(
+                counters.version(),
                 new StoreStats(
                         counters.position(),
                         counters.get(Counter.REVISION),
@@ -221,7 +225,7 @@ public final class Store implements AutoCloseable {
         return results;
     }
 
-    private BatchResult apply(Txn<ByteBuffer> txn, Entry entry) throws StoreFailedException {
+    private BatchResult apply(Txn<ByteBuffer> txn, Entry entry) throws StoreFailedException, LaterVersionException {
         moveTo(entry.term(), entry.index());
         return applier.apply(txn, counters.position(), entry.batch());
     }
@@ -267,7 +271,7 @@ public final class Store implements AutoCloseable {
     /** A change in a write transaction. */
     @FunctionalInterface
     private interface Change {
-        void make(Txn<ByteBuffer> txn) throws StoreFailedException;
+        void make(Txn<ByteBuffer> txn) throws StoreFailedException, LaterVersionException;
     }
 
     private void write(Change change) throws StoreFailedException {
@@ -282,6 +286,11 @@ public final class Store implements AutoCloseable {
             publish(members.all());
             growMap();
             done = true;
+        } catch (LaterVersionException e) {
+            // The files are intact, so the listener is not called, and a later version continues with them.
+            final StoreFailedException stopped = new StoreFailedException(e.getMessage(), e);
+            failure.compareAndSet(null, stopped);
+            throw stopped;
         } catch (RuntimeException e) {
             throw failed("could not apply log entries from " + first + " on to the store in \"" + directory + "\"", e);
         } finally {
@@ -376,6 +385,11 @@ public final class Store implements AutoCloseable {
     /** The number of the store's directory. Sessions use it to find the environment. */
     public long generation() {
         return generation;
+    }
+
+    /** The version of the cluster. */
+    public Version version() {
+        return published.version();
     }
 
     /** All statistics after the last applied entry. */

@@ -1,5 +1,6 @@
 package org.pgraft.tool;
 
+import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -135,6 +136,10 @@ public final class Pgraft {
     }
 
     private static ToolException describe(IOException error) {
+        if (error instanceof LaterVersionException) {
+            return ToolException.failed(
+                    error.getMessage(), "Install the version of pgraft that the members run, and repeat the command.");
+        }
         if (error instanceof AccessDeniedException) {
             return ToolException.failed(
                     "the user " + Account.current().name() + " has no permission for " + error.getMessage(),

@@ -31,6 +31,7 @@ import org.pgraft.worker.engine.Engine;
 final class ArchitectureTest {
     /** A package uses only packages before it. */
     private static final List<String> PACKAGES = List.of(
+            "shared.version",
             "shared.os",
             "shared.postgres",
             "shared.credentials",

@@ -1,5 +1,8 @@
 package org.pgraft.consensus.backup;
 
+import org.pgraft.node.protocol.SqlState;
+import java.util.Optional;
+import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -133,6 +136,14 @@ public final class Backups {
         try {
             return DetachedStore.check(directory);
         } catch (StoreFailedException e) {
+            final Optional<LaterVersionException> later = LaterVersionException.in(e);
+            if (later.isPresent()) {
+                throw new PgraftException(
+                        SqlState.NOT_SUPPORTED,
+                        later.get().getMessage(),
+                        "",
+                        "Use the version of pgraft that wrote the backup, or a newer one.");
+            }
             LOG.warn("{}", message, e);
             throw new PgraftException(Errors.corrupted(message, e.getMessage() + "."));
         }

@@ -21,9 +21,9 @@ public final class StartFailure {
 
     /** The error message for an exception, taken from the first known cause. */
     public static EngineException of(Exception e, Settings settings, Path root) {
-        final Optional<EngineException> disk = DiskError.of(e, root);
-        if (disk.isPresent()) {
-            return disk.get();
+        final Optional<EngineException> found = EngineException.ofLaterVersion(e).or(() -> DiskError.of(e, root));
+        if (found.isPresent()) {
+            return found.get();
         }
         for (Throwable cause = e; cause != null; cause = cause.getCause()) {
             if (cause instanceof EngineException known) {

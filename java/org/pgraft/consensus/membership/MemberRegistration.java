@@ -1,5 +1,7 @@
 package org.pgraft.consensus.membership;
 
+import java.io.IOException;
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -8,7 +10,6 @@ import org.pgraft.consensus.proposal.InternalProposals;
 import org.pgraft.consensus.proposal.ProposalQueue;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.protocol.Failure;
-import org.pgraft.node.protocol.FeatureLevel;
 import org.pgraft.node.protocol.Incarnations;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
@@ -83,7 +84,7 @@ public final class MemberRegistration {
                 settings.advertisedHost(),
                 settings.port(),
                 settings.name(),
-                FeatureLevel.CURRENT);
+                Version.CURRENT);
     }
 
     /** Stops this engine if another server with a copy of this directory has registered later. */
@@ -96,6 +97,15 @@ public final class MemberRegistration {
                     "another server was started with a copy of the directory of "
                             + NodeLabels.of(self, settings.name()),
                     "Stop one of the two servers, and delete its pgraft directory."));
+        }
+    }
+
+    /** Records the version of the cluster in the identity. An older engine then stops before it opens other files. */
+    public void recordVersion(Version cluster) {
+        try {
+            identity.raise(cluster);
+        } catch (IOException e) {
+            LOG.warn("could not write the version of the cluster to the identity file: {}", e.toString());
         }
     }
 

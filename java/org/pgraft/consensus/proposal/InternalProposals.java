@@ -1,5 +1,8 @@
 package org.pgraft.consensus.proposal;
 
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.Requests;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -37,8 +40,15 @@ public final class InternalProposals {
 
     /** Appends through the given leader. */
     public CompletableFuture<ByteBuffer> append(Request request, ProposalQueue.Leader via, long timeoutNanos) {
+        final ByteBuffer bytes = request.encode();
+        try {
+            // In the log, it would stop all members.
+            Requests.decode(bytes);
+        } catch (PgraftException e) {
+            return Responses.failed(e.failure());
+        }
         final PendingProposal write = new PendingProposal(
-                request.encode(), true, batches.clock().nanos() + timeoutNanos, new CompletableFuture<>());
+                bytes, true, batches.clock().nanos() + timeoutNanos, new CompletableFuture<>());
         batches.thread().execute(() -> batches.propose(List.of(write), via, this::deliver));
         return write.response().thenApplyAsync(Function.identity(), callbacks);
     }

@@ -97,7 +97,7 @@ public final class LeaderLog implements ProposalQueue.Leader {
         }
     }
 
-    /** Appends a batch from another member. Malformed batches are rejected, so they never reach the log. */
+    /** Appends a batch from another member, unless this node does not understand it. It would stop all members. */
     public CompletableFuture<PeerMessage.Answer> appendForwarded(ByteBuffer batch) {
         if (lease.heldTerm(clock.nanos()) == 0) {
             return CompletableFuture.completedFuture(PeerMessage.Answer.of(PeerMessage.Verdict.NOT_LEADER));
@@ -106,9 +106,9 @@ public final class LeaderLog implements ProposalQueue.Leader {
             if (batch.remaining() > Limits.ENTRY_BYTES_MAX) {
                 return CompletableFuture.completedFuture(PeerMessage.Answer.refused("the batch is too large"));
             }
-            Batch.decode(batch);
+            Batch.decode(batch).decodeRequests();
         } catch (PgraftException e) {
-            return CompletableFuture.completedFuture(PeerMessage.Answer.refused("the batch is malformed"));
+            return CompletableFuture.completedFuture(PeerMessage.Answer.refused(e.getMessage()));
         }
         return appendLocally(batch, ATTEMPT_NANOS).thenApply(proposalResult -> switch (proposalResult.kind()) {
             case DONE ->

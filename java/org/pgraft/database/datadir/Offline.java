@@ -1,5 +1,6 @@
 package org.pgraft.database.datadir;
 
+import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -41,6 +42,10 @@ public final class Offline {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> stop(programs, main)));
         try {
             new Offline(new ServerFiles(Path.of("").toAbsolutePath()), new FileChanges(), programs).run();
+        } catch (LaterVersionException e) {
+            log(e.getMessage() + ". Install that version; the server then continues.");
+            // Not exit(), because the hook would wait for this thread.
+            Runtime.getRuntime().halt(1);
         } catch (InterruptedException e) {
             log("the next start continues to change the data directory");
         }

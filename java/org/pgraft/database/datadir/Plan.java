@@ -1,5 +1,6 @@
 package org.pgraft.database.datadir;
 
+import org.pgraft.shared.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -9,7 +10,8 @@ import java.util.stream.Collectors;
 
 /**
  * What remains to be done in the data directory before the server can start. It is a file, so a start after a crash
- * continues. Immutable.
+ * continues. Its first line is the oldest version of pgraft that can carry it out, because the installed version reads
+ * what the running one has written. Immutable.
  *
  * @param steps the steps in their order
  */
@@ -97,7 +99,9 @@ public record Plan(List<Step> steps) {
     static Plan read(ServerFiles files) throws IOException {
         final List<Step> steps = new ArrayList<>();
         if (exists(files)) {
-            for (String line : Files.readAllLines(file(files))) {
+            final List<String> lines = Files.readAllLines(file(files));
+            Version.require(lines.isEmpty() ? "" : lines.get(0), "file \"" + file(files) + "\"");
+            for (String line : lines.subList(1, lines.size())) {
                 final String[] words = line.split(" ", 3);
                 steps.add(new Step(Action.valueOf(words[0]), words[1], words[2]));
             }
@@ -121,7 +125,7 @@ public record Plan(List<Step> steps) {
                 steps.stream()
                         .map(step -> step.action() + " " + step.folder() + " "
                                 + step.argument().replace('\n', ' ') + "\n")
-                        .collect(Collectors.joining()));
+                        .collect(Collectors.joining("", Version.V1_0 + "\n", "")));
     }
 
     /** Removes the plan, if no step was carried out yet. */

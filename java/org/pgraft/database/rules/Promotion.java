@@ -1,7 +1,6 @@
 package org.pgraft.database.rules;
 
 import java.util.Locale;
-import java.util.stream.Stream;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -49,21 +48,11 @@ public record Promotion(
         /** The first primary after a major upgrade. */
         UPGRADED,
         /** The first primary after a restore or a rollback. */
-        RESTORED,
-        /** A member with a later version has recorded another reason. */
-        UNKNOWN;
+        RESTORED;
 
-        /** The name that operators see, and that is recorded. */
+        /** The name that operators see. */
         public String text() {
             return name().toLowerCase(Locale.ROOT);
-        }
-
-        /** Returns the reason with a name. */
-        static Reason of(String text) {
-            return Stream.of(values())
-                    .filter(reason -> reason.text().equals(text))
-                    .findFirst()
-                    .orElse(UNKNOWN);
         }
     }
 
@@ -76,8 +65,7 @@ public record Promotion(
     boolean mayLackCommits() {
         return reason == Reason.FORCED
                 || reason == Reason.OUTDATED
-                || reason == Reason.RESTORED
-                || reason == Reason.UNKNOWN;
+                || reason == Reason.RESTORED;
     }
 
     Promotion asOutdated() {

@@ -31,7 +31,7 @@ final class StateCodec {
         if (state.origin().cutover() != 0) {
             out.setOrigin(CutoverCodec.write(state.origin()));
         }
-        state.electing().ifPresent(reason -> out.setElecting(reason.text()));
+        state.electing().ifPresent(reason -> out.setElecting(PromotionProto.Reason.valueOf(reason.name())));
         state.quorums().forEach(quorum -> out.addQuorums(write(quorum)));
         state.promotions().forEach(promotion -> out.addPromotions(write(promotion)));
         return out;
@@ -45,7 +45,7 @@ final class StateCodec {
         return new FailoverState(
                 in.getVersion(),
                 in.getEpoch(),
-                in.hasElecting() ? Optional.of(Reason.of(in.getElecting())) : Optional.empty(),
+                in.hasElecting() ? Optional.of(Reason.valueOf(in.getElecting().name())) : Optional.empty(),
                 in.getAddress(),
                 quorums,
                 in.getPromotionsList().stream().map(StateCodec::read).toList(),
@@ -77,7 +77,7 @@ final class StateCodec {
                 .setNode(promotion.node())
                 .setStart(write(promotion.start()))
                 .setAtMillis(promotion.atMillis())
-                .setReason(promotion.reason().text())
+                .setReason(PromotionProto.Reason.valueOf(promotion.reason().name()))
                 .setOutageMillis(promotion.outageMillis())
                 .setLostCommits(promotion.lostCommits());
     }
@@ -88,7 +88,7 @@ final class StateCodec {
                 in.getNode(),
                 read(in.getStart()),
                 in.getAtMillis(),
-                Reason.of(in.getReason()),
+                Reason.valueOf(in.getReason().name()),
                 in.getOutageMillis(),
                 in.getLostCommits());
     }

@@ -132,7 +132,6 @@ final class FailoverReporter {
             case UPGRADED -> "has stopped for a major upgrade";
             case RESTORED -> "has stopped for a restore";
             case OUTDATED -> "is replaced, although a server has old files";
-            case UNKNOWN -> "is replaced for a reason that only a later version of pgraft knows";
         };
     }
 

@@ -1,5 +1,6 @@
 package org.pgraft.node.identity;
 
+import org.pgraft.shared.version.Version;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -21,6 +22,7 @@ import java.util.stream.Collectors;
  * @param member whether the node was ever a member of its cluster
  * @param members the members of the last known configuration, id to host:port, to be contacted at the next start
  * @param peerDirectories the directories that other nodes used in their last handshake, by id; see {@code Handshake}
+ * @param version the version of the cluster, as far as this node knows; older versions must not use the directory
  */
 public record Identity(
         String clusterId,
@@ -31,7 +33,8 @@ public record Identity(
         boolean member,
         Map<Integer, String> members,
         Map<Integer, KnownDirectory> peerDirectories,
-        ClusterGeneration generation) {
+        ClusterGeneration generation,
+        Version version) {
     public Identity {
         members = Map.copyOf(members);
         peerDirectories = Map.copyOf(peerDirectories);
@@ -47,12 +50,12 @@ public record Identity(
                 false,
                 Map.of(),
                 Map.of(),
-                ClusterGeneration.FIRST);
+                ClusterGeneration.FIRST, Version.V1_0);
     }
 
     Identity inRun(long begun) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories, generation);
+                clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories, generation, version);
     }
 
     Identity asMember(Optional<UUID> removed) {
@@ -65,22 +68,27 @@ public record Identity(
                 true,
                 members,
                 peerDirectories,
-                generation);
+                generation, version);
     }
 
     Identity withMembers(Map<Integer, String> current) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories, generation);
+                clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories, generation, version);
     }
 
     Identity in(ClusterGeneration changed) {
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed);
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed, version);
+    }
+
+    Identity in(Version raised) {
+        return new Identity(
+                clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, generation, raised);
     }
 
     Identity withPeerDirectory(int node, KnownDirectory known) {
         final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
         all.put(node, known);
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all, generation);
+        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all, generation, version);
     }
 
     /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */

@@ -1,5 +1,6 @@
 package org.pgraft.node.identity;
 
+import org.pgraft.shared.version.Version;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +76,8 @@ public final class IdentityFiles {
             files.mark();
             return files;
         } catch (IOException e) {
-            throw DiskError.of(e, directory)
+            throw EngineException.ofLaterVersion(e)
+.or(() -> DiskError.of(e, directory))
                     .orElseGet(() -> new EngineException(
                             "could not read or write the node's identity: " + e,
                             "Check the permissions of \"" + directory + "\" and \"" + pgdata + "\".",
@@ -170,6 +172,13 @@ public final class IdentityFiles {
         store(current.withMembers(Map.of())
                 .in(new ClusterGeneration(generation, current.generation().current(), true)));
         return true;
+    }
+
+    /** Records the version of the cluster durably, if it has risen. */
+    public synchronized void raise(Version cluster) throws IOException {
+        if (cluster.isAfter(current.version())) {
+            store(current.in(cluster));
+        }
     }
 
     /** Records durably that this node is the only voter of the generation that it enters. */
@@ -290,6 +299,7 @@ public final class IdentityFiles {
 
     private void write(Path file, Identity identity) throws IOException {
         final Properties properties = new Properties();
+        properties.setProperty("version", identity.version().toString());
         properties.setProperty("cluster_id", identity.clusterId());
         properties.setProperty("node_id", Integer.toString(identity.nodeId()));
         properties.setProperty("directory_uuid", identity.directory().toString());
@@ -337,6 +347,8 @@ public final class IdentityFiles {
             throw corrupted(file, e);
         }
         try {
+            // A later version can have another checksum.
+            final Version version = Version.parse(required(properties, "version")).requireKnown("file \"" + file + "\"");
             if (!required(properties, CHECKSUM).equals(checksum(properties))) {
                 throw new IllegalArgumentException("invalid checksum");
             }
@@ -353,7 +365,8 @@ public final class IdentityFiles {
                     new ClusterGeneration(
                             Long.parseLong(properties.getProperty("generation", "0")),
                             Long.parseLong(properties.getProperty("previous_generation", "0")),
-                            Boolean.parseBoolean(properties.getProperty("changing_generation")))));
+                            Boolean.parseBoolean(properties.getProperty("changing_generation"))),
+version));
         } catch (IllegalArgumentException e) {
             throw corrupted(file, e);
         }

@@ -1,5 +1,6 @@
 package org.pgraft.node.protocol;
 
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 
 /**
@@ -47,6 +48,27 @@ public sealed interface AdminRequest extends Request {
         @Override
         public ByteBuffer encode() {
             return Requests.header(op()).i32(node).flag(force).done();
+        }
+    }
+
+    /**
+     * Raises the version of the cluster. Body: version as text. Response: 1 if it was lower (1).
+     *
+     * @param version the version that all members must run
+     */
+    record ConfirmVersion(Version version) implements AdminRequest {
+        @Override
+        public String describe() {
+            return version.toString();
+        }
+
+        static ConfirmVersion read(WireReader in) throws PgraftException {
+            try {
+                return new ConfirmVersion(Version.parse(in.text()));
+            } catch (IllegalArgumentException e) {
+                throw new PgraftException(
+                        SqlState.BAD_ARGUMENT, e.getMessage(), "", "Use a version without a patch number, such as 1.0.");
+            }
         }
     }
 

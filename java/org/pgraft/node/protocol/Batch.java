@@ -1,5 +1,6 @@
 package org.pgraft.node.protocol;
 
+import java.util.ArrayList;
 import java.nio.ByteBuffer;
 import java.util.List;
 
@@ -44,5 +45,22 @@ public record Batch(int node, long start, long seq, long timeMillis, List<ByteBu
         final Batch batch = new Batch(in.i32(), in.i64(), in.i64(), in.i64(), in.list(WireReader::bytes));
         in.end();
         return batch;
+    }
+
+    /**
+     * Decodes all requests.
+     *
+     * @throws PgraftException if this version does not understand one of them as a request for the log
+     */
+    public List<Request> decodeRequests() throws PgraftException {
+        final List<Request> decoded = new ArrayList<>(requests.size());
+        for (ByteBuffer bytes : requests) {
+            final Request request = Requests.decode(bytes);
+            if (!(request.op() instanceof Op.Log)) {
+                throw new PgraftException(SqlState.BAD_ARGUMENT, request.type() + " request is not allowed in the log");
+            }
+            decoded.add(request);
+        }
+        return decoded;
     }
 }

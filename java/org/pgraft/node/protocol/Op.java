@@ -1,6 +1,7 @@
 package org.pgraft.node.protocol;
 
-import static org.pgraft.node.protocol.FeatureLevel.VERSION_1_0;
+import org.pgraft.shared.version.Version;
+import static org.pgraft.shared.version.Version.V1_0;
 
 import java.util.Locale;
 
@@ -14,52 +15,48 @@ import java.util.Locale;
 public sealed interface Op {
     /**
      * Replicated: every member applies the request to its store, in the order of the log
-     * ({@code org.pgraft.store.Applier}). The next free code is 15.
+     * ({@code org.pgraft.store.Applier}). The next free code is 16.
      */
     enum Log implements Op {
-        PUT(1, VERSION_1_0, Access.KEYS, Request.Put.class, Request.Put::read),
-        DELETE(2, VERSION_1_0, Access.KEYS, Request.Delete.class, Request.Delete::read),
-        TXN(3, VERSION_1_0, Access.KEYS, Request.Txn.class, Request.Txn::read),
-        COMPACT(5, VERSION_1_0, Access.SESSION, Request.Compact.class, in -> new Request.Compact(in.i64())),
-        RESET(6, VERSION_1_0, Access.KEYS, Request.Reset.class, in -> new Request.Reset()),
-        LEASE_GRANT(7, VERSION_1_0, Access.SESSION, LeaseRequest.Grant.class, LeaseRequest.Grant::read),
+        PUT(1, V1_0, Access.KEYS, Request.Put.class, Request.Put::read),
+        DELETE(2, V1_0, Access.KEYS, Request.Delete.class, Request.Delete::read),
+        TXN(3, V1_0, Access.KEYS, Request.Txn.class, Request.Txn::read),
+        COMPACT(5, V1_0, Access.SESSION, Request.Compact.class, in -> new Request.Compact(in.i64())),
+        RESET(6, V1_0, Access.KEYS, Request.Reset.class, in -> new Request.Reset()),
+        LEASE_GRANT(7, V1_0, Access.SESSION, LeaseRequest.Grant.class, LeaseRequest.Grant::read),
         LEASE_REVOKE(
-                8, VERSION_1_0, Access.SESSION, LeaseRequest.Revoke.class, in -> new LeaseRequest.Revoke(in.i64())),
-        LOG_APPEND(10, VERSION_1_0, Access.SESSION, Request.LogAppend.class, Request.LogAppend::read),
-        KEY_GRANT(12, VERSION_1_0, Access.SESSION, GrantRequest.Grant.class, GrantRequest.Grant::read),
-        KEY_REVOKE(13, VERSION_1_0, Access.SESSION, GrantRequest.Revoke.class, GrantRequest.Revoke::read),
+                8, V1_0, Access.SESSION, LeaseRequest.Revoke.class, in -> new LeaseRequest.Revoke(in.i64())),
+        LOG_APPEND(10, V1_0, Access.SESSION, Request.LogAppend.class, Request.LogAppend::read),
+        KEY_GRANT(12, V1_0, Access.SESSION, GrantRequest.Grant.class, GrantRequest.Grant::read),
+        KEY_REVOKE(13, V1_0, Access.SESSION, GrantRequest.Revoke.class, GrantRequest.Revoke::read),
         KEY_ENFORCE(
-                14, VERSION_1_0, Access.SESSION, GrantRequest.Enforce.class, in -> new GrantRequest.Enforce(in.flag())),
-        ACQUIRE(20, VERSION_1_0, Access.ENGINE, Request.Acquire.class, Request.Acquire::read),
-        RELEASE(21, VERSION_1_0, Access.ENGINE, Request.Release.class, Request.Release::read),
-        NODE_START(22, VERSION_1_0, Access.ENGINE, Request.NodeStart.class, Request.NodeStart::read),
-        NODE_REMOVED(23, VERSION_1_0, Access.ENGINE, Request.NodeRemoved.class, Request.NodeRemoved::read),
-        SET_QUOTA(24, VERSION_1_0, Access.ENGINE, Request.SetQuota.class, in -> new Request.SetQuota(in.i64())),
-        LEASE_EXPIRE(25, VERSION_1_0, Access.ENGINE, LeaseRequest.Expire.class, LeaseRequest.Expire::read),
-        FAILOVER(
-                26,
-                VERSION_1_0,
-                Access.ENGINE,
-                ReplaceRecord.class,
-                in -> ReplaceRecord.failover(in.i64(), in.bytes())),
-        CONFIG(27, VERSION_1_0, Access.ENGINE, ReplaceRecord.class, in -> ReplaceRecord.config(in.i64(), in.bytes()));
+                14, V1_0, Access.SESSION, GrantRequest.Enforce.class, in -> new GrantRequest.Enforce(in.flag())),
+        CONFIRM_VERSION(15, V1_0, Access.SESSION, AdminRequest.ConfirmVersion.class, AdminRequest.ConfirmVersion::read),
+        ACQUIRE(20, V1_0, Access.ENGINE, Request.Acquire.class, Request.Acquire::read),
+        RELEASE(21, V1_0, Access.ENGINE, Request.Release.class, Request.Release::read),
+        NODE_START(22, V1_0, Access.ENGINE, Request.NodeStart.class, Request.NodeStart::read),
+        NODE_REMOVED(23, V1_0, Access.ENGINE, Request.NodeRemoved.class, Request.NodeRemoved::read),
+        SET_QUOTA(24, V1_0, Access.ENGINE, Request.SetQuota.class, in -> new Request.SetQuota(in.i64())),
+        LEASE_EXPIRE(25, V1_0, Access.ENGINE, LeaseRequest.Expire.class, LeaseRequest.Expire::read),
+        FAILOVER(26, V1_0, Access.ENGINE, ReplaceRecord.class, ReplaceRecord::readFailover),
+        CONFIG(27, V1_0, Access.ENGINE, ReplaceRecord.class, ReplaceRecord::readConfig);
 
-        private final int featureLevel;
+        private final Version since;
         private final Format format;
 
         Log(
                 int code,
-                int featureLevel,
+                Version since,
                 Access access,
                 Class<? extends Request> request,
                 WireReader.Element<Request> body) {
-            this.featureLevel = featureLevel;
+            this.since = since;
             this.format = new Format(code, access, request, body);
         }
 
-        /** The {@link FeatureLevel} that every member must have before the operation may change the store. */
-        public int featureLevel() {
-            return featureLevel;
+        /** The version that the cluster must have before a member may propose the operation. */
+        public Version since() {
+            return since;
         }
 
         @Override

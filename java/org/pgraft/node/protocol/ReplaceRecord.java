@@ -1,5 +1,8 @@
 package org.pgraft.node.protocol;
 
+import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
+import org.pgraft.node.proto.ConfigProtos.ConfigurationProto;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import java.nio.ByteBuffer;
 
 /**
@@ -17,6 +20,20 @@ public record ReplaceRecord(Op.Log op, long version, ByteBuffer state) implement
     /** Replaces the configuration of the cluster. */
     public static ReplaceRecord config(long version, ByteBuffer state) {
         return new ReplaceRecord(Op.Log.CONFIG, version, state);
+    }
+
+    static ReplaceRecord readFailover(WireReader in) throws PgraftException {
+        return failover(in.i64(), understood(in.bytes(), FailoverStateProto.parser()));
+    }
+
+    static ReplaceRecord readConfig(WireReader in) throws PgraftException {
+        return config(in.i64(), understood(in.bytes(), ConfigurationProto.parser()));
+    }
+
+    /** A member that changes a state would drop the fields that it does not know. */
+    private static ByteBuffer understood(ByteBuffer state, Parser<?> parser) throws PgraftException {
+        UnknownFields.refuse(Messages.decodeStored(state, parser, "state"));
+        return state;
     }
 
     @Override

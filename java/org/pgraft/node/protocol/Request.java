@@ -1,5 +1,6 @@
 package org.pgraft.node.protocol;
 
+import org.pgraft.shared.version.Version;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -185,7 +186,7 @@ public interface Request {
         }
 
         static Acquire read(WireReader body) throws PgraftException {
-            final AcquireProto in = body.message(AcquireProto.parser());
+            final AcquireProto in = UnknownFields.refuse(body.message(AcquireProto.parser()));
             return new Acquire(in.getNode(), in.getTerm(), in.getLeaseMillis());
         }
     }
@@ -205,7 +206,7 @@ public interface Request {
         }
 
         static Release read(WireReader body) throws PgraftException {
-            final ReleaseProto in = body.message(ReleaseProto.parser());
+            final ReleaseProto in = UnknownFields.refuse(body.message(ReleaseProto.parser()));
             return new Release(in.getNode(), in.getTerm());
         }
     }
@@ -215,12 +216,12 @@ public interface Request {
      * {@link NodeStartProto}.
      */
     record NodeStart(
-            int node, UUID directory, long start, long previous, String host, int port, String name, int featureLevel)
+            int node, UUID directory, long start, long previous, String host, int port, String name, Version version)
             implements Request {
         /** The same start with another address. */
         public NodeStart at(InetSocketAddress address) {
             return new NodeStart(
-                    node, directory, start, previous, address.getHostString(), address.getPort(), name, featureLevel);
+                    node, directory, start, previous, address.getHostString(), address.getPort(), name, version);
         }
 
         @Override
@@ -233,7 +234,7 @@ public interface Request {
                     .setHost(host)
                     .setPort(port)
                     .setName(name)
-                    .setFeatureLevel(featureLevel);
+                    .setVersion(version.number());
             return Requests.header(op()).message(out).done();
         }
 
@@ -243,7 +244,7 @@ public interface Request {
         }
 
         static NodeStart read(WireReader body) throws PgraftException {
-            final NodeStartProto in = body.message(NodeStartProto.parser());
+            final NodeStartProto in = UnknownFields.refuse(body.message(NodeStartProto.parser()));
             return new NodeStart(
                     in.getNode(),
                     Messages.uuid(in.getDirectory()),
@@ -252,7 +253,7 @@ public interface Request {
                     in.getHost(),
                     in.getPort(),
                     in.getName(),
-                    in.getFeatureLevel());
+                    new Version(in.getVersion()));
         }
     }
 
@@ -271,7 +272,7 @@ public interface Request {
         }
 
         static NodeRemoved read(WireReader body) throws PgraftException {
-            final NodeRemovedProto in = body.message(NodeRemovedProto.parser());
+            final NodeRemovedProto in = UnknownFields.refuse(body.message(NodeRemovedProto.parser()));
             return new NodeRemoved(in.getNode(), in.getHost(), in.getPort());
         }
     }

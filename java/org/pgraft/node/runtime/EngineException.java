@@ -1,5 +1,7 @@
 package org.pgraft.node.runtime;
 
+import java.util.Optional;
+import org.pgraft.shared.version.LaterVersionException;
 /** The engine cannot start or continue. */
 public class EngineException extends Exception {
     private static final long serialVersionUID = 1L;
@@ -17,6 +19,12 @@ public class EngineException extends Exception {
     public EngineException(String message, String hint, Throwable cause) {
         super(message, cause);
         this.hint = hint;
+    }
+
+    /** The error for data of a later version, if that is the cause. Such data must not be reported as corrupted. */
+    public static Optional<EngineException> ofLaterVersion(Throwable thrown) {
+        return LaterVersionException.in(thrown)
+                .map(later -> new EngineException(later.getMessage(), LaterVersionException.HINT, thrown));
     }
 
     public String hint() {

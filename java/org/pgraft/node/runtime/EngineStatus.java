@@ -1,5 +1,6 @@
 package org.pgraft.node.runtime;
 
+import java.util.Map;
 import java.util.List;
 
 /**
@@ -112,6 +113,8 @@ public record EngineStatus(
      * @param fileBytes size of the LMDB file
      * @param quotaBytes the replicated quota
      * @param usedBytes part of the quota that live keys use
+     * @param clusterVersion the version of the cluster; empty if the store is closed
+     * @param memberVersions the version with which each member has last started, by its id
      */
     public record StoreStatus(
             long generation,
@@ -121,8 +124,10 @@ public record EngineStatus(
             long keyBytes,
             long fileBytes,
             long quotaBytes,
-            long usedBytes) {
-        public static final StoreStatus CLOSED = new StoreStatus(0, -1, 0, 0, 0, 0, 0, 0);
+            long usedBytes,
+            String clusterVersion,
+            Map<Integer, String> memberVersions) {
+        public static final StoreStatus CLOSED = new StoreStatus(0, -1, 0, 0, 0, 0, 0, 0, "", Map.of());
 
         public boolean isOpen() {
             return generation != 0;

@@ -1,5 +1,6 @@
 package org.pgraft.node.runtime;
 
+import org.pgraft.node.protocol.Op;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
@@ -278,5 +279,14 @@ public final class Errors {
 
     public static Failure badArgument(String message, String hint) {
         return new Failure(SqlState.BAD_ARGUMENT, message, "", hint);
+    }
+
+    /** An operation needs a later version than that of the cluster. */
+    public static Failure notConfirmed(Op.Log op) {
+        return new Failure(
+                SqlState.NOT_SUPPORTED,
+                op.type() + " requests need the cluster version " + op.since(),
+                "",
+                "When all members run the new version of pgraft, run pgraft confirm-version.");
     }
 }

@@ -1,5 +1,6 @@
 package org.pgraft.shared.credentials;
 
+import org.pgraft.shared.version.Version;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -79,6 +80,7 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
     /** The format of files and messages: that of {@link Properties}. */
     public byte[] encode() {
         final Properties values = new Properties();
+        values.setProperty("version", Version.V1_0.toString());
         values.setProperty("cluster_id", clusterId);
         values.setProperty("step", Long.toString(step));
         for (int i = 0; i < accepted.size(); i++) {
@@ -107,6 +109,7 @@ public record SharedCredentials(String clusterId, long step, List<Generation> ac
             values.load(new ByteArrayInputStream(bytes));
             final UnaryOperator<String> value = name -> Optional.ofNullable(values.getProperty(name))
                     .orElseThrow(() -> new IllegalArgumentException(name + " is missing"));
+            Version.require(value.apply("version"), "the file with the shared credentials");
             final long step = Long.parseLong(value.apply("step"));
             final List<Generation> accepted = new ArrayList<>();
             for (int i = 0; i < (step % STEPS == 0 ? 1 : 2); i++) {

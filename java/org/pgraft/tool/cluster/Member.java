@@ -184,6 +184,11 @@ public record Member(Row row) {
         return (Long) row.values().get("release");
     }
 
+    /** The version of pgraft with which it has last started. */
+    String version() {
+        return row.text("version");
+    }
+
     public String detail() {
         return row.text("detail");
     }

@@ -29,7 +29,7 @@ public record Members(List<Member> all) {
             CASE WHEN NOT m.is_voter THEN 'learner' WHEN coalesce(l.id, 0) = 0 THEN 'voter'
                 WHEN m.is_leader THEN 'leader' ELSE 'follower' END AS raft_role,
             coalesce(h.health, 'unknown') AS health, m.current_term AS term, m.applied_index AS applied, r.lag,
-            m.last_contact_ms AS contact_ms
+            m.last_contact_ms AS contact_ms, m.version, (SELECT cluster_version FROM pgraft_node_status())
         FROM pgraft_members() m CROSS JOIN pgraft_get_leader() AS l(id)
         LEFT JOIN pgraft_log_get_replication_status() r ON r.node_id = m.node_id
         LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id

@@ -139,6 +139,7 @@ public final class RestartCommand implements Action {
                                         .map(Member::name)
                                         .map(name -> "; " + name + " is the primary")
                                         .orElse(""));
+        Versions.of(after).report(out);
         out.field("restarted", withResult(after, "restarted"));
         out.field("unreachable", down);
         out.field("primary", after.primary().map(Member::name).orElse(null));

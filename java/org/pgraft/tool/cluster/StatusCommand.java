@@ -67,6 +67,9 @@ public final class StatusCommand implements Action {
         showRestart(cluster, out);
         cutover.forEach(out::say);
         showReleases(cluster, out);
+        final Versions versions = Versions.of(cluster);
+        versions.report(out);
+        out.field("cluster_version", versions.cluster());
         FaultTolerance.of(cluster).report(out);
     }
 
@@ -151,7 +154,7 @@ public final class StatusCommand implements Action {
         if (complete) {
             List.of("id", "port", "raft_role", "health", "term", "applied", "lag", "contact_ms")
                     .forEach(copy);
-            List.of("synchronous", "detail", "hint", "restart", "release", "lag_seconds")
+            List.of("synchronous", "detail", "hint", "restart", "release", "version", "lag_seconds")
                     .forEach(copy);
         }
         return row;

@@ -1,5 +1,6 @@
 package org.pgraft.tool.machine;
 
+import org.pgraft.shared.version.Version;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -104,6 +105,7 @@ public record NodeFiles(Path data, Path directory) {
         final Properties values = new Properties();
         if (Files.exists(file)) {
             values.load(new ByteArrayInputStream(Files.readAllBytes(file)));
+            Version.require(values.getProperty("version", ""), "file \"" + file + "\"");
         }
         return values;
     }

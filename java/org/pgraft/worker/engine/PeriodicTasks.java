@@ -96,6 +96,7 @@ final class PeriodicTasks {
         open.flatMap(Store::failure).filter(found -> running.getAsBoolean()).ifPresent(failed);
         open.ifPresent(autoCompactor::consider);
         open.ifPresent(found -> autoCompactor.compactByAge(found, clock.nanos()));
+        open.map(Store::version).ifPresent(memberRegistration::recordVersion);
         open.flatMap(found -> found.member(self)).ifPresent(memberRegistration::refuseCopies);
     }
 

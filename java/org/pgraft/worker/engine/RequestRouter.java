@@ -1,5 +1,7 @@
 package org.pgraft.worker.engine;
 
+import org.pgraft.store.Store;
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -35,6 +37,7 @@ final class RequestRouter {
     private static final Set<Op> WITHOUT_CLUSTER = Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY);
 
     private final RaftGroup raft;
+    private final CurrentStore store;
     private final ProposalQueue proposals;
     private final LeaderClient leader;
     private final OperatorRequestHandler operators;
@@ -71,6 +74,7 @@ final class RequestRouter {
                 parts.backups());
         return new RequestRouter(
                 raft,
+                store,
                 access.queue(),
                 leader,
                 operators,
@@ -88,6 +92,7 @@ final class RequestRouter {
 
     private RequestRouter(
             RaftGroup raft,
+            CurrentStore store,
             ProposalQueue proposals,
             LeaderClient leader,
             OperatorRequestHandler operators,
@@ -100,6 +105,7 @@ final class RequestRouter {
             ConfigRequests config,
             RequestCounters counters) {
         this.raft = raft;
+        this.store = store;
         this.proposals = proposals;
         this.leader = leader;
         this.operators = operators;
@@ -127,9 +133,9 @@ final class RequestRouter {
         if (op.access() == Op.Access.ENGINE) {
             return Responses.failed(Errors.badArgument("sessions cannot send " + op.type() + " requests", ""));
         }
-        if (op instanceof Op.Log) {
+        if (op instanceof Op.Log logged) {
             // The queue counts its requests itself.
-            return propose(op, bytes, deadlineNanos);
+            return propose(logged, bytes, deadlineNanos);
         }
         final CompletableFuture<ByteBuffer> response;
         if (op instanceof Op.Local local) {
@@ -147,7 +153,12 @@ final class RequestRouter {
         return response;
     }
 
-    private CompletableFuture<ByteBuffer> propose(Op op, ByteBuffer bytes, long deadlineNanos) {
+    private CompletableFuture<ByteBuffer> propose(Op.Log op, ByteBuffer bytes, long deadlineNanos) {
+        // The store can be behind, but the version of the cluster never falls.
+        final Version cluster = store.get().map(Store::version).orElse(Version.V1_0);
+        if (op.since().isAfter(cluster)) {
+            return Responses.failed(Errors.notConfirmed(op));
+        }
         final CompletableFuture<ByteBuffer> response = new CompletableFuture<>();
         proposals.submit(new PendingProposal(bytes, op == Op.Log.LOG_APPEND, deadlineNanos, response));
         return response;

@@ -1,5 +1,7 @@
 package org.pgraft.worker.engine;
 
+import org.pgraft.store.MemberRecord;
+import java.util.stream.Collectors;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
@@ -124,6 +126,9 @@ final class StatusReporter {
                 stats.keyBytes(),
                 open.fileBytes(),
                 stats.quota(),
-                stats.usedBytes());
+                stats.usedBytes(),
+                open.version().toString(),
+                open.members().stream()
+                        .collect(Collectors.toMap(MemberRecord::node, member -> member.version().toString())));
     }
 }

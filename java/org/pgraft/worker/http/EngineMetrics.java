@@ -1,5 +1,6 @@
 package org.pgraft.worker.http;
 
+import org.pgraft.shared.version.Version;
 import io.prometheus.client.Collector;
 import io.prometheus.client.CounterMetricFamily;
 import io.prometheus.client.GaugeMetricFamily;
@@ -65,6 +66,11 @@ final class EngineMetrics extends Collector {
         addLog(metrics, status);
         addStore(metrics, status.store());
         addMembers(metrics, status);
+        metrics.add(new GaugeMetricFamily(
+                        "pgraft_version_info",
+                        "Always 1. The labels are the versions of this member and of the cluster; empty if unknown.",
+                        List.of("version", "cluster_version"))
+                .addMetric(List.of(Version.CURRENT.toString(), status.store().clusterVersion()), 1));
         engine.serverHealth().ifPresent(server -> {
             addServer(metrics, server);
             addPoolers(metrics);

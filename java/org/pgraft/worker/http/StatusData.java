@@ -57,6 +57,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         final Optional<Now> now = failover.now();
         final Map<String, Object> page = new LinkedHashMap<>();
         page.put("cluster", status.clusterId());
+        page.put("cluster_version", status.store().isOpen() ? status.store().clusterVersion() : null);
         page.put("member", name(status, status.nodeId()));
         page.put("time", time(System.currentTimeMillis()));
         page.put("leader", status.leaderId() == 0 ? null : name(status, status.leaderId()));
@@ -115,12 +116,12 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
     private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
         return status.members().stream()
                 .sorted(Comparator.comparingInt(MemberStatus::nodeId))
-                .map(member -> member(member, now.map(Now::servers).orElse(List.of())))
+                .map(member -> member(member, status.store().memberVersions().get(member.nodeId()), now.map(Now::servers).orElse(List.of())))
                 .toList();
     }
 
     /** The health of a member, and the columns of {@code pgraft.failover_status}. */
-    private static Map<String, Object> member(MemberStatus member, List<Map<String, String>> servers) {
+    private static Map<String, Object> member(MemberStatus member, String version, List<Map<String, String>> servers) {
         final Map<String, String> server = servers.stream()
                 .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
                 .findFirst()
@@ -128,6 +129,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
+        fields.put("version", version);
         SERVER_FIELDS.forEach(
                 column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         // The name of a site can consist of digits.

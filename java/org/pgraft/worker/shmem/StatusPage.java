@@ -1,5 +1,6 @@
 package org.pgraft.worker.shmem;
 
+import java.util.Map;
 import java.util.List;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
@@ -52,7 +53,7 @@ public final class StatusPage {
     public void engine(EngineStatus status) {
         change(() -> {
             writeEngine(status);
-            writeMembers(status.members(), status.membersAsOfNanos());
+            writeMembers(status.members(), status.membersAsOfNanos(), status.store().memberVersions());
         });
     }
 
@@ -114,18 +115,19 @@ public final class StatusPage {
         memory.write(page + PgraftStatus.QUOTA_BYTES, store.quotaBytes());
         memory.write(page + PgraftStatus.USED_BYTES, store.usedBytes());
         memory.writeText(page + PgraftStatus.CLUSTER_ID, PgraftStatus.CLUSTER_ID_LENGTH, status.clusterId());
+        memory.writeText(page + PgraftStatus.CLUSTER_VERSION, PgraftStatus.CLUSTER_VERSION_LENGTH, store.clusterVersion());
     }
 
-    private void writeMembers(List<MemberStatus> all, long asOf) {
+    private void writeMembers(List<MemberStatus> all, long asOf, Map<Integer, String> versions) {
         final int count = Math.min(all.size(), Headers.PGRAFT_MEMBERS_MAX);
         for (int i = 0; i < count; i++) {
-            writeMember(members + i * PgraftMember.SIZEOF, all.get(i));
+            writeMember(members + i * PgraftMember.SIZEOF, all.get(i), versions.getOrDefault(all.get(i).nodeId(), ""));
         }
         memory.write(page + PgraftStatus.MEMBERS_COUNT, count);
         memory.write(page + PgraftStatus.MEMBERS_ASOF_NS, asOf);
     }
 
-    private void writeMember(int at, MemberStatus member) {
+    private void writeMember(int at, MemberStatus member, String version) {
         final Boolean reachable = member.reachable();
         memory.writeInt(at + PgraftMember.NODE_ID_INT, member.nodeId());
         memory.writeInt(at + PgraftMember.PORT_INT, member.port());
@@ -140,6 +142,7 @@ public final class StatusPage {
         memory.write(at + PgraftMember.UPTIME_MS, member.uptimeMillis());
         memory.writeText(at + PgraftMember.HOST, PgraftMember.HOST_LENGTH, member.host());
         memory.writeText(at + PgraftMember.NAME, PgraftMember.NAME_LENGTH, member.name());
+        memory.writeText(at + PgraftMember.VERSION, PgraftMember.VERSION_LENGTH, version);
         memory.write(at + PgraftMember.HEALTH, PgraftHealth.code(member.health()));
     }
 }
