@@ -109,20 +109,20 @@ builder() {
 	echo "$container"
 }
 
-# find_debs: sets debs to a directory with the Debian packages for PostgreSQL 17, and builds them if the sources have
-# changed. Call find_packages first.
+# find_debs [NAME PATCH]: sets debs to a directory with the Debian packages for PostgreSQL 17, and builds them if the
+# sources have changed. With a patch, the directory has this name. Call find_packages first.
+# shellcheck disable=SC2120 # most callers have no patch
 find_debs() {
-	local hash
-	hash=$(hash_of "${package_sources[@]}" tests/container/Dockerfile)
-	debs=$REPO/target/deb/container
+	local hash sources=("${package_sources[@]}" "${@:2}")
+	local command='DPKG_DEB_COMPRESSOR_TYPE=none make deb PG_CONFIG=/usr/lib/postgresql/17/bin/pg_config'
+	hash=$(hash_of "${sources[@]}" tests/container/Dockerfile)
+	debs=$REPO/target/deb/${1:-container}
 	[ "$(cat "$debs/sources" 2>/dev/null)" != "$hash" ] || return 0
 	say "building the Debian packages for PostgreSQL 17"
 	rm -rf "$debs"
 	mkdir -p "$debs"
 	(
-		container=$(builder "$packages" \
-			'DPKG_DEB_COMPRESSOR_TYPE=none make deb PG_CONFIG=/usr/lib/postgresql/17/bin/pg_config' \
-			"${package_sources[@]}")
+		container=$(builder "$packages" "${2:+patch -p1 <$2 && }$command" "${sources[@]}")
 		trap 'docker rm --force --volumes "$container" >/dev/null 2>&1 || true' EXIT
 		docker start --attach "$container" >"$debs/log" 2>&1 || {
 			tail -n 40 "$debs/log" >&2

@@ -70,7 +70,7 @@ public class FailoverCluster {
     void startFirstTime() throws Exception {
         startAll();
         awaitStreaming();
-        try (Session session = connect()) {
+        try (Session session = primary().connect()) {
             session.run("CREATE EXTENSION pgraft");
         }
     }

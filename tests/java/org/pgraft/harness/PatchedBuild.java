@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
 
 /** Builds pgraft with a patch, using tests/patched_build. The sources and the normal build do not change. */
 public final class PatchedBuild {
+    /** An invented next version, with a new column, field, log entry and update script. */
+    public static final Path NEXT_VERSION = Path.of("tests/newer/version-1.1.patch");
+
     private static final long MINUTES = 5;
 
     private PatchedBuild() {}

@@ -59,7 +59,7 @@ public final class SharedFailoverCluster
             cluster.repair();
             cluster.awaitRecordedQuorum();
             cluster.assertSameData();
-            try (Session session = cluster.connect()) {
+            try (Session session = cluster.primary().connect()) {
                 session.run(DROP_TABLES);
             }
         } catch (Exception | AssertionError e) {

@@ -12,7 +12,6 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.pgraft.harness.PatchedBuild;
-import org.pgraft.scenarios.operations.RollingUpgradeTest;
 
 /** The patches of "make mutations" and of the rolling upgrade still fit the sources. */
 @Tag("cluster")
@@ -28,6 +27,6 @@ final class PatchesTest {
         for (Path patch : patches) {
             PatchedBuild.check(patch);
         }
-        PatchedBuild.check(RollingUpgradeTest.NEXT_VERSION);
+        PatchedBuild.check(PatchedBuild.NEXT_VERSION);
     }
 }

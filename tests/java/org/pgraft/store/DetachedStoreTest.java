@@ -1,5 +1,6 @@
 package org.pgraft.store;
 
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -37,7 +38,7 @@ final class DetachedStoreTest {
         store.apply(store.batch(new Request.SetQuota(1L << 40).encode()));
         store.apply(store.batch(new Request.Acquire(1, 1, 800).encode()));
         store.apply(store.batch(
-                new Request.NodeStart(1, new java.util.UUID(1, 2), TestStore.RUN, 0, "host", 7001, "n1", 1).encode()));
+                new Request.NodeStart(1, new java.util.UUID(1, 2), TestStore.RUN, 0, "host", 7001, "n1", Version.CURRENT).encode()));
         store.put("a", "1");
         store.put("a", "2");
         store.put("b", "1");

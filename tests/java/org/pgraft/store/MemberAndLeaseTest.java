@@ -1,5 +1,6 @@
 package org.pgraft.store;
 
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -34,7 +35,7 @@ final class MemberAndLeaseTest extends StoreFixture {
     void when_a_node_starts_then_it_is_registered_durably() throws Exception {
         store.call(start(OWN, run(1)));
         final MemberRecord expected =
-                new MemberRecord(NODE, OWN, run(1), "host", 7001, "name", 1, false, MemberRecord.NO_START);
+                new MemberRecord(NODE, OWN, run(1), "host", 7001, "name", Version.CURRENT, false, MemberRecord.NO_START);
         assertEquals(Optional.of(expected), store.store.member(NODE));
 
         reopen();
@@ -51,9 +52,9 @@ final class MemberAndLeaseTest extends StoreFixture {
 
     @Test
     void when_a_node_starts_with_another_address_then_it_keeps_its_registered_address() throws Exception {
-        final Request.NodeStart first = new Request.NodeStart(NODE, OWN, run(1), 0, "host", 7001, "name", 1);
+        final Request.NodeStart first = new Request.NodeStart(NODE, OWN, run(1), 0, "host", 7001, "name", Version.CURRENT);
         store.call(first.encode());
-        store.call(new Request.NodeStart(NODE, OWN, run(2), run(1), "host", 7001, "name", 1)
+        store.call(new Request.NodeStart(NODE, OWN, run(2), run(1), "host", 7001, "name", Version.CURRENT)
                 .at(InetSocketAddress.createUnresolved("elsewhere", 7009))
                 .encode());
 
@@ -196,6 +197,6 @@ final class MemberAndLeaseTest extends StoreFixture {
     }
 
     private static ByteBuffer start(UUID directory, long run, long previous) {
-        return new Request.NodeStart(NODE, directory, run, previous, "host", 7001, "name", 1).encode();
+        return new Request.NodeStart(NODE, directory, run, previous, "host", 7001, "name", Version.CURRENT).encode();
     }
 }

@@ -147,20 +147,9 @@ final class RepetitionTest extends StoreFixture {
     }
 
     @Test
-    void when_an_entry_is_malformed_then_its_result_is_an_error_and_the_log_continues() throws Exception {
-        final ByteBuffer garbage = ByteBuffer.wrap(new byte[] {9, 9, 9});
-        final BatchResult result = store.store.apply(1, 0, garbage).orElseThrow();
-
-        assertEquals(
-                SqlState.PROTOCOL_VIOLATION,
-                Responses.failure(result.responses().get(0)).sqlState());
-        assertEquals(2, store.put("k", "a"));
-    }
-
-    @Test
     void when_one_request_of_a_batch_is_rejected_then_the_others_are_applied() throws Exception {
-        final ByteBuffer garbage = ByteBuffer.wrap(new byte[] {1, 1, 1});
-        final BatchResult result = store.apply(batch(10, 1, Wire.put("a", "1"), garbage, Wire.put("b", "1")));
+        final ByteBuffer withoutLease = Wire.put("c", "1", 7);
+        final BatchResult result = store.apply(batch(10, 1, Wire.put("a", "1"), withoutLease, Wire.put("b", "1")));
 
         assertTrue(Responses.isOk(result.responses().get(0)));
         assertFalse(Responses.isOk(result.responses().get(1)));

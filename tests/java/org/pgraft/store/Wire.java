@@ -25,7 +25,7 @@ public final class Wire {
 
     private Wire() {}
 
-    private static WireWriter request(int op) {
+    static WireWriter request(int op) {
         return new WireWriter().u8(Request.VERSION).u8(op);
     }
 
@@ -35,13 +35,6 @@ public final class Wire {
 
     static ByteBuffer put(String key, String value, long lease) {
         return request(1).text(key).text(value).i64(lease).u8(0).done();
-    }
-
-    /** The first start of a node whose version has a feature level. */
-    static ByteBuffer start(int node, int level) {
-        return new Request.NodeStart(
-                        node, new UUID(0, node), (long) level << 20, (level - 1L) << 20, "h", 7000 + node, "n", level)
-                .encode();
     }
 
     static ByteBuffer grant(long ttlMillis) {

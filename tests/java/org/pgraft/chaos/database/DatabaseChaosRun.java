@@ -1,5 +1,6 @@
 package org.pgraft.chaos.database;
 
+import java.util.function.Consumer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -50,8 +51,17 @@ public final class DatabaseChaosRun {
 
     /** Runs the rounds, writes the report, and fails if a round failed. */
     public static void run(Options options) throws Exception {
-        List<RoundResult> results =
-                new DatabaseChaosRun(options, () -> JoinedCluster.installed(options.nodes(), SETTINGS)).run();
+        run(options, cluster -> {});
+    }
+
+    /** As above. {@code prepare} receives each cluster before its first start. */
+    static void run(Options options, Consumer<FailoverCluster> prepare) throws Exception {
+        List<RoundResult> results = new DatabaseChaosRun(options, () -> {
+                    FailoverCluster cluster = JoinedCluster.installed(options.nodes(), SETTINGS);
+                    prepare.accept(cluster);
+                    return cluster;
+                })
+                .run();
         List<String> failures = results.stream()
                 .filter(RoundResult::failed)
                 .map(RoundResult::toString)

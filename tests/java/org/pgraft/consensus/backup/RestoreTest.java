@@ -1,5 +1,6 @@
 package org.pgraft.consensus.backup;
 
+import org.pgraft.node.protocol.Fields;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -98,7 +99,7 @@ final class RestoreTest extends EngineFixture {
         Backups.unpack(file, planted, () -> false);
         DetachedStore.prepareNewCluster(planted);
         try (TestStore store = new TestStore(DetachedStore.open(planted))) {
-            store.call(ReplaceRecord.config(1, ByteBuffer.allocate(0)).encode());
+            store.call(ReplaceRecord.config(1, new Fields().encode()).encode());
             assertEquals(1, store.store.configuration().version());
         }
         final DetachedStore.Content content = DetachedStore.check(planted);

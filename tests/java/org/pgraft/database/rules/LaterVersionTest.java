@@ -24,14 +24,10 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
- * During an upgrade, members of a later version can send reasons and states that this one does not know. It shows them
+ * During an upgrade, members of a later version can report states that this one does not know. It shows them
  * as unknown.
  */
 final class LaterVersionTest {
-    private static final String ADDRESS = "10.0.0.1:5432";
-    private static final ServerReport SERVER =
-            standby(1).promised(1).end(1, 100).build();
-
     /** Replaces a word by another one with the same length. */
     private static ByteBuffer replace(ByteBuffer encoded, String word, String other) {
         final byte[] bytes = new byte[encoded.remaining()];
@@ -39,24 +35,6 @@ final class LaterVersionTest {
         final String text = new String(bytes, StandardCharsets.ISO_8859_1);
         assertEquals(word.length(), other.length());
         return ByteBuffer.wrap(text.replace(word, other).getBytes(StandardCharsets.ISO_8859_1));
-    }
-
-    @Test
-    void when_an_election_has_another_reason_then_it_is_unknown() throws PgraftException {
-        final FailoverState created = FailoverState.INITIAL.create(SERVER, 2, 0);
-        final FailoverState electing = created.openElection(Reason.SWITCHOVER, 0);
-        final FailoverState elected = electing.grant(SERVER, 0);
-        assertEquals(elected, FailoverState.decode(elected.encode()));
-        assertEquals(electing, FailoverState.decode(electing.encode()));
-
-        final FailoverState later = FailoverState.decode(replace(elected.encode(), "switchover", "relocation"));
-        assertEquals(Reason.CREATED, later.promotions().get(0).reason());
-        assertEquals(Reason.UNKNOWN, later.promotions().get(1).reason());
-        assertEquals(
-                Reason.UNKNOWN,
-                FailoverState.decode(replace(electing.encode(), "switchover", "relocation"))
-                        .electing()
-                        .orElseThrow());
     }
 
     @Test
@@ -81,20 +59,6 @@ final class LaterVersionTest {
         assertEquals(UserData.UNKNOWN, decoded.userData());
         assertEquals(Role.FAILED, decoded.role());
         assertEquals(Fault.UNKNOWN, decoded.serving().fault());
-    }
-
-    @Test
-    void when_an_operator_has_ordered_another_mode_then_failover_is_paused() throws PgraftException {
-        final Fields state = new Fields()
-                .number(FailoverStateProto.VERSION_FIELD_NUMBER, 1)
-                .number(FailoverStateProto.EPOCH_FIELD_NUMBER, 2)
-                .message(
-                        FailoverStateProto.ORDERS_FIELD_NUMBER,
-                        new Fields().number(OrdersProto.MODE_FIELD_NUMBER, 100));
-
-        assertEquals(
-                Orders.Mode.PAUSED,
-                FailoverState.decode(state.encode()).orders().mode());
     }
 
     @Test

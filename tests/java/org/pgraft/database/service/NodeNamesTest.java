@@ -1,5 +1,6 @@
 package org.pgraft.database.service;
 
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Map;
@@ -23,7 +24,7 @@ final class NodeNamesTest {
     @Test
     void when_a_member_was_added_again_without_a_name_then_all_nodes_use_its_id() {
         final MemberRecord again =
-                new MemberRecord(2, new UUID(0, 2), 1, "10.0.0.2", 7001, "", 1, false, MemberRecord.NO_START);
+                new MemberRecord(2, new UUID(0, 2), 1, "10.0.0.2", 7001, "", Version.CURRENT, false, MemberRecord.NO_START);
         assertEquals("2", new NodeNames(node -> Optional.of(again), SETTINGS::get).apply(2));
         assertEquals("2", new NodeNames(node -> Optional.of(again), node -> "").configured(2));
     }

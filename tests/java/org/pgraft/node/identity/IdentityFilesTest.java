@@ -1,5 +1,7 @@
 package org.pgraft.node.identity;
 
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -59,6 +61,17 @@ class IdentityFilesTest {
 
         assertArrayEquals(
                 before, Files.readAllBytes(directory.resolve("identity")), "a rejected start changed the file");
+    }
+
+    @Test
+    void when_the_cluster_has_a_later_version_then_the_directory_is_refused_and_does_not_change() throws Exception {
+        claim("c", 1).raise(new Version(912));
+        final byte[] before = Files.readAllBytes(directory.resolve("identity"));
+
+        final EngineException refused = assertThrows(EngineException.class, () -> claim("c", 1));
+        assertTrue(refused.getMessage().endsWith("identity\" needs pgraft 9.12, but this is pgraft " + Version.CURRENT));
+        assertEquals(LaterVersionException.HINT, refused.hint());
+        assertArrayEquals(before, Files.readAllBytes(directory.resolve("identity")));
     }
 
     @Test

@@ -1,5 +1,6 @@
 package org.pgraft.node.protocol;
 
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -78,10 +79,14 @@ final class MessagesTest {
     }
 
     @Test
-    void when_a_later_version_adds_fields_then_they_are_ignored() throws Exception {
+    void when_a_later_version_adds_fields_then_they_are_ignored_except_in_the_log() throws Exception {
         for (Sample sample : samples()) {
             final ByteBuffer later = new Fields().unknown().after(sample.bytes());
-            assertEquals(sample.value(), sample.decoder().decode(later));
+            if (sample.value() instanceof Request request && request.op() instanceof Op.Log) {
+                assertThrows(PgraftException.class, () -> sample.decoder().decode(later));
+            } else {
+                assertEquals(sample.value(), sample.decoder().decode(later));
+            }
         }
     }
 
@@ -119,7 +124,9 @@ final class MessagesTest {
                 try {
                     sample.decoder().decode(changed);
                 } catch (PgraftException e) {
-                    assertEquals(SqlState.PROTOCOL_VIOLATION, e.failure().sqlState());
+                    // The second one is for a field that a log entry does not have.
+                    assertTrue(Set.of(SqlState.PROTOCOL_VIOLATION, SqlState.NOT_SUPPORTED)
+                            .contains(e.failure().sqlState()));
                 }
             }
         }
@@ -188,7 +195,7 @@ final class MessagesTest {
                 new Sample(handshake, handshake.encode(), Handshake::decode),
                 new Sample(
                         Map.of(2, "host:7002"), PeerMessage.decode(announcement).body(), KnownPeers::announced)));
-        all.add(body(new Request.NodeStart(id(), uuid(), number(), number(), text(), id(), text(), id())));
+        all.add(body(new Request.NodeStart(id(), uuid(), number(), number(), text(), id(), text(), new Version(id()))));
         all.add(body(new Request.NodeRemoved(id(), text(), id())));
         all.add(body(new Request.Acquire(id(), number(), number())));
         all.add(body(new Request.Release(id(), number())));

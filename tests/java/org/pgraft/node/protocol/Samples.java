@@ -1,5 +1,6 @@
 package org.pgraft.node.protocol;
 
+import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -78,7 +79,7 @@ final class Samples {
                 new Request.Release(3, 1L << 33),
                 op(21, new Fields().number(1, 3).number(2, 1L << 33)));
         all.put(
-                new Request.NodeStart(3, DIRECTORY, 5L << 20, 4L << 20, "host", 7001, "näme", 2),
+                new Request.NodeStart(3, DIRECTORY, 5L << 20, 4L << 20, "host", 7001, "näme", new Version(102)),
                 op(
                         22,
                         new Fields()
@@ -93,11 +94,13 @@ final class Samples {
                                 .text(5, "host")
                                 .number(6, 7001)
                                 .text(7, "näme")
-                                .number(8, 2)));
+                                .number(8, 102)));
         all.put(
                 new Request.NodeRemoved(3, "10.0.0.3", 7003),
                 op(23, new Fields().number(1, 3).text(2, "10.0.0.3").number(3, 7003)));
-        all.put(ReplaceRecord.failover(7, VALUE), op(26).i64(7).text(SECRET).done());
+        final ByteBuffer state = new Fields().number(1, 7).number(2, 3).text(4, SECRET).encode();
+        all.put(ReplaceRecord.failover(7, state), op(26).i64(7).bytes(state).done());
+        all.put(new AdminRequest.ConfirmVersion(new Version(112)), op(15).text("1.12").done());
         all.put(
                 new StatusReport(3, 1L << 33, 7, -1, 1000, VALUE),
                 op(
@@ -119,8 +122,8 @@ final class Samples {
                 new FailoverRequest.Order(FailoverRequest.Kind.FAILOVER, "n2", true),
                 op(36).u8(3).text("n2").u8(1).done());
         all.put(
-                ReplaceRecord.config(7, ByteBuffer.allocate(3)),
-                op(27).i64(7).bytes(ByteBuffer.allocate(3)).done());
+                ReplaceRecord.config(7, new Fields().encode()),
+                op(27).i64(7).bytes(new Fields().encode()).done());
         all.put(
                 new ConfigRequest.Change("ann", -1, 4, Map.of("jit", Optional.empty(), "work_mem", Optional.of("1MB"))),
                 op(58).text("ann")

@@ -1,5 +1,8 @@
 package org.pgraft.scenarios.operations;
 
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import org.pgraft.harness.Tool;
+import org.pgraft.harness.Await;
 import com.github.dockerjava.api.model.Bind;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -110,6 +113,48 @@ abstract class PackageFixture {
         }
         members.parallelStream().forEach(GenericContainer::start);
         return members;
+    }
+
+    /** Does the steps of the README, and returns the command with which a machine joins. */
+    static String setUp(List<GenericContainer<?>> machines) throws Exception {
+        String created = root(machines.get(0), "pgraft init --yes --json");
+        String join = "umask 077 && echo " + Tool.jq(".token", created) + " >/root/token && pgraft join "
+                + Tool.jq(".address", created) + " --yes --token-file /root/token";
+        root(machines.get(1), join);
+        root(machines.get(2), join);
+        awaitStandbys(machines.get(0));
+        return join;
+    }
+
+    /** The last steps of the README. The machine of the application has the token, and the package of the pooler. */
+    static void connectApplication(GenericContainer<?> primary, GenericContainer<?> machine, String options) throws Exception {
+        root(
+                primary,
+                "runuser -u postgres -- psql -c \"CREATE ROLE app LOGIN PASSWORD 'change-me'\""
+                        + " -c \"CREATE DATABASE app OWNER app\"");
+        // Only the image has this directory before the setup.
+        root(machine, "rmdir /etc/pgraft-pooler");
+        String output = root(
+                machine,
+                "pgraft pooler setup " + sql(primary, "SHOW pgraft.address") + " --yes --token-file /root/token " + options);
+        assertFalse(output.contains("does not verify"), output);
+        // The containers have no systemd.
+        root(machine, "setsid pgraft pooler run >/root/pooler.log 2>&1 &");
+        String query = "SELECT ssl AND NOT pg_is_in_recovery() FROM pg_stat_ssl WHERE pid = pg_backend_pid()";
+        Await.value(
+                "the application is connected",
+                () -> root(machine, "psql postgresql://app:change-me@localhost:6432/app -XAtc '" + query + "'"),
+                "t"::equals);
+    }
+
+    static void awaitStandbys(GenericContainer<?> machine) throws Exception {
+        Await.until(
+                "two standbys stream",
+                () -> root(machine, "pgraft status")
+                                .lines()
+                                .filter(line -> line.contains("streaming"))
+                                .count()
+                        == 2);
     }
 
     static String startOf(GenericContainer<?> container) {

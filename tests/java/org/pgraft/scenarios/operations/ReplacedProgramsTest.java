@@ -108,7 +108,7 @@ final class ReplacedProgramsTest extends ClusterTest {
     @Test
     @Tag("long")
     void when_pgraft_is_upgraded_under_load_then_the_old_version_runs_until_a_rolling_restart() throws Exception {
-        Build newer = PatchedBuild.of(RollingUpgradeTest.NEXT_VERSION, Build.plain());
+        Build newer = PatchedBuild.of(PatchedBuild.NEXT_VERSION, Build.plain());
         FailoverCluster cluster = FailoverCluster.started(Map.of(), build);
         closeAfterTest(cluster.cluster());
         String older = installedEngine();
@@ -135,6 +135,7 @@ final class ReplacedProgramsTest extends ClusterTest {
                                     .contains("an update of"));
                     restartPending(cluster);
                     assertEngines(cluster, installedEngine());
+                    Await.until("it is confirmed", () -> cluster.primary().truth("SELECT pgraft_confirm_version('1.1')"));
                     Await.until("new features work", () -> cluster.primary().truth("SELECT pgraft_kv_compact(0)"));
                     load.awaitMore(20);
                 })

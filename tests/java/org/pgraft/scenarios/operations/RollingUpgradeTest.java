@@ -4,98 +4,96 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.nio.file.Path;
 import java.sql.SQLException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.ExtendWith;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
-import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.PatchedBuild;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.scenarios.ClusterTest;
 
-/** Rolling upgrade from the current version to an invented next one. A downgrade is rejected. */
-@Tag("cluster")
+/**
+ * An upgrade to an invented next version with SQL alone, and members that go back too late. {@link PackageUpgradeTest}
+ * has the usual procedure.
+ */
 @Tag("long")
 @Tag("processes")
-@ExtendWith(LogsOnFailure.class)
-public final class RollingUpgradeTest {
-    /** In the next version, {@code pgraft_kv_compact} uses a log entry that the current one does not know. */
-    public static final Path NEXT_VERSION = Path.of("tests/newer/version-1.1.patch");
+final class RollingUpgradeTest extends ClusterTest {
+    private static final String CONFIRM = "SELECT pgraft_confirm_version('1.1')";
 
-    private static final String NOT_SUPPORTED = "0A000";
+    /** In the next version, this uses a log entry that the current one does not know. */
+    private static final String NEW_ENTRY = "SELECT pgraft_kv_compact(0)";
 
     @Test
-    void when_members_are_upgraded_one_by_one_then_both_versions_work_together() throws Exception {
+    void when_members_go_back_after_the_confirmation_then_they_stop_and_can_return() throws Exception {
         Assumptions.assumeFalse(BackendKind.current() == BackendKind.CONTAINERS, "needs local servers");
         Build older = Build.plain();
-        Build newer = PatchedBuild.of(NEXT_VERSION, older);
-        try (TestCluster cluster = TestCluster.prepared(3, Map.of(), older)) {
-            TestNode leader = cluster.bootstrap();
-            List<TestNode> order = new ArrayList<>(cluster.others(leader));
-            order.add(leader);
-            for (TestNode node : order) {
-                assertWorkTogether(cluster);
-                if (node != order.get(0)) {
-                    assertEquals(NOT_SUPPORTED, failure(order.get(0), "SELECT pgraft_kv_compact(0)"));
-                }
-                node.stop("fast");
-                node.setBuild(newer);
-                node.start();
-                node.awaitState("RUNNING");
-                Await.until(node + " has caught up", () -> node.truth("SELECT pgraft_log_sync_with_leader()"));
-            }
+        Build newer = PatchedBuild.of(PatchedBuild.NEXT_VERSION, older);
+        TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of(), older));
+        TestNode first = cluster.bootstrap();
+        for (TestNode node : cluster.nodes()) {
+            assertEquals("55000", failure(first, CONFIRM));
+            restart(node, newer);
+            assertEquals("0A000", failure(node, NEW_ENTRY));
             assertWorkTogether(cluster);
-            TestNode downgraded = order.get(0);
-            downgraded.stop("fast");
-            Await.until("new features are enabled", () -> leader.truth("SELECT pgraft_kv_compact(0)"));
-
-            // The older version may skip log entries that it does not know before it is rejected. They would be missing
-            // forever.
-            downgraded.setBuild(older);
-            downgraded.startServer();
-            Await.until(
-                    "the older version is rejected",
-                    () -> downgraded.log().contains("runs a version of pgraft that is too old for this cluster"));
-            assertFalse(downgraded.truth("SELECT pgraft_is_leader()"));
-            downgraded.stop("fast");
-            downgraded.setBuild(newer);
-            downgraded.startServer();
-            Await.until("its store is rejected", () -> downgraded.log().contains("its store may be incomplete"));
-            assertFalse(downgraded.truth("SELECT pgraft_is_leader()"));
-
-            assertTrue(leader.truth("SELECT pgraft_remove_node(?)", downgraded.number()));
-            downgraded.stop("fast");
-            downgraded
-                    .host()
-                    .run("rm", "-rf", downgraded.data() + "/pgraft.identity", downgraded.engineData())
-                    .orFail("rm");
-            downgraded.unset("pgraft.initial_cluster");
-            downgraded.unset("pgraft.name");
-            downgraded.set("pgraft.node_id", Integer.toString(downgraded.number()));
-            downgraded.set("pgraft.address", downgraded.host().address());
-            downgraded.set("pgraft.port", Integer.toString(downgraded.host().raftPort()));
-            downgraded.start();
-            downgraded.awaitState("WAITING");
-            assertTrue(leader.truth(
-                    "SELECT pgraft_add_node(?, ?, ?)",
-                    downgraded.number(),
-                    downgraded.host().address(),
-                    downgraded.host().raftPort()));
-            downgraded.awaitState("RUNNING");
-            Await.until(downgraded + " has caught up", () -> downgraded.truth("SELECT pgraft_log_sync_with_leader()"));
-            TestCluster.assertSameStores(cluster.nodes());
         }
+
+        // One member misses the confirmation, and finds it in the log.
+        TestNode late = cluster.others(first).get(0);
+        late.stop("fast");
+        assertTrue(Await.accepted("the version is confirmed", () -> first.truth(CONFIRM)));
+        Await.until("new entries work", () -> first.truth(NEW_ENTRY));
+        assertStops(late, older, "the cluster needs (pgraft )?1.1");
+        restart(late, newer);
+        assertWorkTogether(cluster);
+
+        // Now its directory has the version.
+        String identity = late.engineData() + "/identity";
+        Await.until("the file is written", () -> late.host().run("cat", identity).text().contains("version=1.1"));
+        late.stop("fast");
+        String files = checksums(late);
+        assertStops(late, older, "identity\" needs pgraft 1.1, but this is pgraft 1.0");
+        assertEquals(files, checksums(late));
+        restart(late, newer);
+        assertWorkTogether(cluster);
+
+        first.rows("ALTER EXTENSION pgraft UPDATE");
+        assertEquals(3, first.number("SELECT count(name_length) FROM pgraft.member_details"));
     }
 
-    /** Writes on each node. */
+    private static void restart(TestNode node, Build build) throws Exception {
+        if (node.hasProcesses()) {
+            node.stop("fast");
+        }
+        node.setBuild(build);
+        node.start();
+        Await.until(node + " has caught up", () -> node.truth("SELECT pgraft_log_sync_with_leader()"));
+    }
+
+    private static void assertStops(TestNode node, Build build, String reason) throws Exception {
+        node.setBuild(build);
+        node.startServer();
+        Await.value(
+                node + " says why it stops",
+                () -> node.text("SELECT message FROM pgraft_node_status()"),
+                message -> message.matches(".*" + reason + ".*Install the version of pgraft that the other.*"));
+        assertFalse(node.truth("SELECT pgraft_is_leader()"));
+        node.stop("fast");
+    }
+
+    private static String checksums(TestNode node) {
+        return node.host()
+                .run("sh", "-c", "cd $0 && find identity raft store -type f | sort | xargs cksum", node.engineData())
+                .orFail("cksum")
+                .text();
+    }
+
     private static void assertWorkTogether(TestCluster cluster) throws Exception {
         for (TestNode writer : cluster.nodes()) {
             Await.until(writer + " can write", () -> {
@@ -104,6 +102,8 @@ public final class RollingUpgradeTest {
             });
             for (TestNode reader : cluster.nodes()) {
                 assertEquals("v", reader.text("SELECT pgraft_kv_get(?)", "by/" + writer));
+                // The next version has one more column than the extension.
+                assertEquals(3, reader.number("SELECT count(*) FROM pgraft_members()"));
             }
         }
         for (TestNode node : cluster.nodes()) {
@@ -112,12 +112,9 @@ public final class RollingUpgradeTest {
         TestCluster.assertSameStores(cluster.nodes());
     }
 
-    private static String failure(TestNode node, String sql) {
-        try {
-            node.text(sql);
-        } catch (SQLException e) {
-            return e.getSQLState();
+    private static String failure(TestNode node, String sql) throws SQLException {
+        try (Session session = node.connect()) {
+            return session.failure(sql).getSQLState();
         }
-        throw new AssertionError("no error from " + sql);
     }
 }
