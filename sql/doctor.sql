@@ -29,6 +29,12 @@ SELECT checks.*
       FROM pg_extension, pgraft_node_status()
      WHERE extname = 'pgraft'
        AND string_to_array(extversion, '.')::integer[] < string_to_array(cluster_version, '.')::integer[]
+    UNION ALL
+    SELECT $1, format('%s: the extension has version %s, but pgraft %s is installed', $1, installed_version,
+                      default_version), 'Install pgraft ' || installed_version || ' again.'
+      FROM pg_available_extensions
+     WHERE name = 'pgraft'
+       AND string_to_array(installed_version, '.')::integer[] > string_to_array(default_version, '.')::integer[]
 $$),
 
 -- With failover and a leader, the check of the servers reports what pgraft.problem contains.

@@ -214,7 +214,7 @@ final class Applier {
         }
 
         private boolean confirm(Version version) throws PgraftException, LaterVersionException {
-            members.requireVersion(version);
+            MemberTable.requireVersion(members.all(), version);
             return counters.raise(version);
         }
 

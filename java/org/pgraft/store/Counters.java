@@ -71,17 +71,21 @@ public final class Counters {
         }
     }
 
-    /**
-     * Reads all values.
-     *
-     * @throws UncheckedIOException if a value is missing, or with a {@link LaterVersionException}
-     */
-    public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
+    /** @throws UncheckedIOException with a {@link LaterVersionException} if the store has a later version */
+    static void requireKnownVersion(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
         try {
             new Version((int) read(txn, meta, Counter.VERSION)).requireKnown("the store");
         } catch (LaterVersionException e) {
             throw new UncheckedIOException(e.getMessage(), e);
         }
+    }
+
+    /**
+     * Reads all values.
+     *
+     * @throws UncheckedIOException if a value is missing
+     */
+    public void load(Txn<ByteBuffer> txn, Dbi<ByteBuffer> meta) {
         for (Counter counter : ALL) {
             final long number = read(txn, meta, counter);
             values[counter.ordinal()] = number;

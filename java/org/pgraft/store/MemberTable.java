@@ -56,20 +56,20 @@ final class MemberTable {
      *
      * @throws PgraftException if one has not
      */
-    void requireVersion(Version wanted) throws PgraftException {
+    static void requireVersion(List<MemberRecord> all, Version wanted) throws PgraftException {
         final List<MemberRecord> current =
                 all.stream().filter(member -> !member.removed()).toList();
         final String older = current.stream()
                 .filter(member -> wanted.isAfter(member.version()))
-                .map(member -> member.version() + " on " + label(member))
+                .map(member -> member.version() + " on " + label(member) + " (id " + member.node() + ")")
                 .collect(Collectors.joining(", "));
         if (current.isEmpty() || !older.isEmpty()) {
             throw new PgraftException(
                     SqlState.WRONG_STATE,
                     "not all members run pgraft " + wanted,
                     current.isEmpty() ? "No member has registered yet." : "Older versions: " + older + ".",
-                    "Install the new version on all machines, and restart the servers. Start or remove members that"
-                            + " are down.");
+                    "Install the new version on all machines, and restart the servers. Start members that are down."
+                            + " Remove those that are lost, or whose join has failed, with pgraft_remove_node(id).");
         }
     }
 

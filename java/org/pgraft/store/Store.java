@@ -392,6 +392,15 @@ public final class Store implements AutoCloseable {
         return published.version();
     }
 
+    /**
+     * Checks that all members have last started with a version, or a later one.
+     *
+     * @throws PgraftException if one has not
+     */
+    public void requireMembersOf(Version wanted) throws PgraftException {
+        MemberTable.requireVersion(members(), wanted);
+    }
+
     /** All statistics after the last applied entry. */
     public StoreStats stats() {
         return published.stats();

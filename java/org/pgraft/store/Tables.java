@@ -59,9 +59,16 @@ public record Tables(
     /** @param isNew whether to create the tables */
     private static Tables open(Env<ByteBuffer> env, boolean isNew) {
         final DbiFlags[] flags = isNew ? new DbiFlags[] {MDB_CREATE} : new DbiFlags[0];
+        final Dbi<ByteBuffer> meta = env.openDbi("meta", flags);
+        if (!isNew) {
+            // A later version can have other tables.
+            try (Txn<ByteBuffer> txn = env.txnRead()) {
+                Counters.requireKnownVersion(txn, meta);
+            }
+        }
         final Tables tables = new Tables(
                 env,
-                env.openDbi("meta", flags),
+                meta,
                 isNew
                         ? env.openDbi("key", MDB_CREATE, MDB_DUPSORT, MDB_DUPFIXED)
                         : env.openDbi("key", MDB_DUPSORT, MDB_DUPFIXED),

@@ -1,5 +1,7 @@
 package org.pgraft.consensus.proposal;
 
+import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.AdminRequest;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -106,7 +108,11 @@ public final class LeaderLog implements ProposalQueue.Leader {
             if (batch.remaining() > Limits.ENTRY_BYTES_MAX) {
                 return CompletableFuture.completedFuture(PeerMessage.Answer.refused("the batch is too large"));
             }
-            Batch.decode(batch).decodeRequests();
+            for (Request request : Batch.decode(batch).decodeRequests()) {
+                if (request instanceof AdminRequest.ConfirmVersion confirm) {
+                    confirm.requireKnown();
+                }
+            }
         } catch (PgraftException e) {
             return CompletableFuture.completedFuture(PeerMessage.Answer.refused(e.getMessage()));
         }

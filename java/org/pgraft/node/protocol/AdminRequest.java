@@ -62,6 +62,18 @@ public sealed interface AdminRequest extends Request {
             return version.toString();
         }
 
+        /**
+         * Checks that this node has the version. Otherwise false records of the members could stop all of them.
+         *
+         * @throws PgraftException if it is older
+         */
+        public void requireKnown() throws PgraftException {
+            if (version.isAfter(Version.CURRENT)) {
+                throw new PgraftException(
+                        SqlState.WRONG_STATE, "not all members run pgraft " + version + "; one runs " + Version.CURRENT);
+            }
+        }
+
         static ConfirmVersion read(WireReader in) throws PgraftException {
             try {
                 return new ConfirmVersion(Version.parse(in.text()));

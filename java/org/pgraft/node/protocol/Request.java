@@ -41,7 +41,7 @@ public interface Request {
     }
 
     /**
-     * Stores a value. Body: key, value, lease (8, {@link LeaseRequest#NONE} for none), flags (1, unused). Response:
+     * Stores a value. Body: key, value, lease (8, {@link LeaseRequest#NONE} for none), flags (1, zero). Response:
      * revision (8).
      */
     record Put(ByteBuffer key, ByteBuffer value, long lease) implements Request, TxnOp {
@@ -52,14 +52,14 @@ public interface Request {
 
         static Put read(WireReader in) throws PgraftException {
             final Put put = new Put(in.bytes(), in.bytes(), in.i64());
-            in.u8();
+            in.flags(0);
             Checks.key(put.key);
             Checks.value(put.value);
             return put;
         }
     }
 
-    /** Deletes keys. Body: key, range end, flags (1, unused). Response: revision (8), number of deleted keys (8). */
+    /** Deletes keys. Body: key, range end, flags (1, zero). Response: revision (8), number of deleted keys (8). */
     record Delete(KeyRange keys) implements Request, TxnOp {
         @Override
         public String describe() {
@@ -68,7 +68,7 @@ public interface Request {
 
         static Delete read(WireReader in) throws PgraftException {
             final KeyRange keys = KeyRange.read(in);
-            in.u8();
+            in.flags(0);
             keys.check();
             return new Delete(keys);
         }
@@ -124,7 +124,7 @@ public interface Request {
             final KeyRange keys = KeyRange.read(in);
             final long limit = in.i64();
             final long revision = in.i64();
-            final int flags = in.u8();
+            final int flags = in.flags(1 | 2);
             keys.check();
             if (limit < 0 || revision < 0) {
                 throw new PgraftException(SqlState.BAD_ARGUMENT, "limit and revision must not be negative");

@@ -43,6 +43,15 @@ public final class WireReader {
         return u8() != 0;
     }
 
+    /** One byte, in which only the given bits may be set. */
+    int flags(int known) throws PgraftException {
+        final int flags = u8();
+        if ((flags & ~known) != 0) {
+            throw PgraftException.malformed(what);
+        }
+        return flags;
+    }
+
     /** Two bytes, 0 to 65535. */
     public int u16() throws PgraftException {
         need(2);

@@ -26,12 +26,17 @@ import picocli.CommandLine.Mixin;
 public final class ConfirmVersionCommand implements Action {
     /** The limit -2 marks a database whose DROP was interrupted. */
     private static final String DATABASES = """
-        SELECT datname, regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g') AS shown FROM pg_database
-         WHERE datallowconn AND datconnlimit <> -2 ORDER BY 1""";
+        SELECT datname, regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g') AS shown, datallowconn
+          FROM pg_database WHERE datname <> 'template0' AND datconnlimit <> -2 ORDER BY 1""";
 
     private static final String OUTDATED = """
         SELECT string_to_array(extversion, '.')::integer[] < string_to_array($1, '.')::integer[]
           FROM pg_extension WHERE extname = 'pgraft'""";
+
+    private static final String UNAVOIDABLE_TRIGGER = """
+        SELECT true FROM pg_event_trigger
+         WHERE evtenabled IN ('A', 'R') AND evtevent <> 'login'
+           AND current_setting('event_triggers', true) IS DISTINCT FROM 'off'""";
 
     @Mixin
     private Target target;
@@ -87,7 +92,13 @@ public final class ConfirmVersionCommand implements Action {
         final List<String> problems = new ArrayList<>();
         for (Row database : databases) {
             final String name = database.text("shown");
-            try (Session session = Session.open(primary.with("dbname", database.text("datname")))) {
+            if (!database.is("datallowconn")) {
+                Output.warn("the database " + name + " allows no connections, and was not checked");
+                continue;
+            }
+            // With this name, the server runs no login triggers.
+            try (Session session = Session.open(
+                    primary.with("application_name", "pgraft").with("dbname", database.text("datname")))) {
                 if (session.is(OUTDATED, version)) {
                     update(session, version);
                     out.say("updated the extension in the database " + name);
@@ -107,8 +118,14 @@ public final class ConfirmVersionCommand implements Action {
         }
     }
 
-    /** Clients would wait behind a statement that waits for a lock. */
     private static void update(Session session, String version) {
+        // An event trigger can write to tables, and so run the triggers of their owners as a superuser.
+        session.rows("SET session_replication_role = replica");
+        if (session.is(UNAVOIDABLE_TRIGGER)) {
+            throw ToolException.failed(
+                    "an event trigger would run as a superuser; disable it, or run ALTER EXTENSION yourself", null);
+        }
+        // Clients would wait behind a statement that waits for a lock.
         final Optional<String> prevented = session.attempt("ALTER EXTENSION pgraft UPDATE TO %L", version);
         if (prevented.isPresent()) {
             throw ToolException.failed(prevented.get(), null);

@@ -135,7 +135,7 @@ final class RequestRouter {
         }
         if (op instanceof Op.Log logged) {
             // The queue counts its requests itself.
-            return propose(logged, bytes, deadlineNanos);
+            return propose(logged, request, bytes, deadlineNanos);
         }
         final CompletableFuture<ByteBuffer> response;
         if (op instanceof Op.Local local) {
@@ -153,15 +153,29 @@ final class RequestRouter {
         return response;
     }
 
-    private CompletableFuture<ByteBuffer> propose(Op.Log op, ByteBuffer bytes, long deadlineNanos) {
-        // The store can be behind, but the version of the cluster never falls.
-        final Version cluster = store.get().map(Store::version).orElse(Version.V1_0);
-        if (op.since().isAfter(cluster)) {
-            return Responses.failed(Errors.notConfirmed(op));
+    private CompletableFuture<ByteBuffer> propose(Op.Log op, Request request, ByteBuffer bytes, long deadlineNanos) {
+        try {
+            checkVersion(op, request);
+        } catch (PgraftException e) {
+            return Responses.failed(e.failure());
         }
         final CompletableFuture<ByteBuffer> response = new CompletableFuture<>();
-        proposals.submit(new PendingProposal(bytes, op == Op.Log.LOG_APPEND, deadlineNanos, response));
+        final boolean alone = op == Op.Log.LOG_APPEND || op == Op.Log.CONFIRM_VERSION;
+        proposals.submit(new PendingProposal(bytes, alone, deadlineNanos, response));
         return response;
+    }
+
+    /** Keeps requests out of the log that could stop a member. The store can be behind, but its version never falls. */
+    private void checkVersion(Op.Log op, Request request) throws PgraftException {
+        if (op.since().isAfter(store.get().map(Store::version).orElse(Version.V1_0))) {
+            throw new PgraftException(Errors.notConfirmed(op));
+        }
+        if (request instanceof AdminRequest.ConfirmVersion confirm) {
+            store.get()
+                    .orElseThrow(() -> new PgraftException(Errors.installingSnapshot()))
+                    .requireMembersOf(confirm.version());
+            confirm.requireKnown();
+        }
     }
 
     private CompletableFuture<ByteBuffer> ask(Op.Leader op, ByteBuffer bytes, long deadlineNanos) {

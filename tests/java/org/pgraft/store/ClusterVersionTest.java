@@ -42,7 +42,7 @@ final class ClusterVersionTest extends StoreFixture {
 
         final Failure failure = store.rejected(confirm(NEXT));
         assertEquals(SqlState.WRONG_STATE, failure.sqlState());
-        assertEquals("Older versions: " + Version.CURRENT + " on n1.", failure.detail());
+        assertEquals("Older versions: " + Version.CURRENT + " on n1 (id 1).", failure.detail());
         assertEquals(Version.CURRENT, store.store.version());
         assertFalse(store.call(confirm(Version.CURRENT)).flag());
     }
@@ -92,6 +92,7 @@ final class ClusterVersionTest extends StoreFixture {
                 Named.of("operation", Wire.request(99).done()),
                 Named.of("version of a request", new WireWriter().u8(2).u8(1).done()),
                 Named.of("longer request", new WireWriter().raw(Wire.put("k", "v")).u8(0).done()),
+                Named.of("flag", Wire.request(1).text("k").text("v").i64(0).u8(1).done()),
                 Named.of("higher limit", Wire.put("k".repeat(1000), "v")),
                 Named.of("request for the leader", new Request.Barrier().encode()),
                 Named.of(

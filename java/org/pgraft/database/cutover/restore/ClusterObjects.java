@@ -103,15 +103,14 @@ final class ClusterObjects {
             } catch (Refusal e) {
                 if (!e.getMessage().matches(".*: database \".*\" does not exist")) {
                     job.warning(
-                            "could not update the extension pgraft: " + e.getMessage(), "Run CREATE EXTENSION pgraft.");
+                            "could not create the extension pgraft: " + e.getMessage(), "Run CREATE EXTENSION pgraft.");
                 }
             }
         }
     }
 
     private static List<String> extension(List<String> poolers) {
-        final List<String> all = new ArrayList<>(
-                List.of("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public", "ALTER EXTENSION pgraft UPDATE"));
+        final List<String> all = new ArrayList<>(List.of("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public"));
         for (String role : poolers) {
             all.add("DO $$ BEGIN EXECUTE format('GRANT CONNECT ON DATABASE %I TO %I', current_database(), '" + role
                     + "'); END $$");

@@ -1,5 +1,6 @@
 package org.pgraft.scenarios.operations;
 
+import org.pgraft.harness.Tool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,7 +20,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /**
- * An upgrade to an invented next version with SQL alone, and members that go back too late. {@link PackageUpgradeTest}
+ * An upgrade to an invented next version without failover, and members that go back too late. {@link PackageUpgradeTest}
  * has the usual procedure.
  */
 @Tag("long")
@@ -63,8 +64,20 @@ final class RollingUpgradeTest extends ClusterTest {
         restart(late, newer);
         assertWorkTogether(cluster);
 
-        first.rows("ALTER EXTENSION pgraft UPDATE");
+        assertUpdateRunsNoTrigger(first);
         assertEquals(3, first.number("SELECT count(name_length) FROM pgraft.member_details"));
+    }
+
+    /** Before PostgreSQL 17, a session cannot turn off all event triggers. */
+    private static void assertUpdateRunsNoTrigger(TestNode node) throws Exception {
+        node.rows("CREATE FUNCTION fail() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END'");
+        node.rows("CREATE EVENT TRIGGER fail ON ddl_command_start EXECUTE FUNCTION fail()");
+        if (node.number("SHOW server_version_num") < 170000) {
+            node.rows("ALTER EVENT TRIGGER fail ENABLE ALWAYS");
+            assertTrue(Tool.through(node).error(1, ".detail", "confirm-version").contains("event trigger would run"));
+            node.rows("ALTER EVENT TRIGGER fail ENABLE");
+        }
+        assertEquals("postgres", Tool.through(node).json(".updated[]", "confirm-version"));
     }
 
     private static void restart(TestNode node, Build build) throws Exception {
