@@ -111,7 +111,8 @@ SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -D
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests, except the simulations (TEST=Name, FORKS=2)
 	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
-		-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
+		-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED) \
+		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true)
 
 # They have no timeouts, need the optimizing compiler, and can run next to other tests. Then COMPILED=1 keeps Maven
 # from the files that the other run reads.

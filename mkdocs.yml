@@ -88,6 +88,7 @@ nav:
       - Events: reference/events.md
       - Command line: reference/command-line.md
       - Error codes: reference/errors.md
+      - What version 1.x keeps: reference/stability.md
   - Explanation:
       - How failover works: explanation/failover.md
       - Concepts: explanation/concepts.md

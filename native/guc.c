@@ -26,7 +26,7 @@ bool pgraft_fence_reads;
 int pgraft_config_version;
 int pgraft_fence_wait_ms;
 int pgraft_pooler_timeout_ms;
-int pgraft_stop_wait_s = 0;
+int pgraft_stop_wait_ms = 0;
 int pgraft_max_requests;
 int pgraft_large_buffers;
 int pgraft_command_timeout;
@@ -145,7 +145,7 @@ define_failover(void)
 	define_number("pgraft.pooler_timeout", "How long a switchover or a shutdown waits for the transactions of poolers.",
 				  NULL, &pgraft_pooler_timeout_ms, 2000, 0, 30000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_number("pgraft.stop_wait", "How long a shutdown waits while the majority needs this member.", NULL,
-				  &pgraft_stop_wait_s, 0, 0, 3600, PGC_SIGHUP, GUC_UNIT_S);
+				  &pgraft_stop_wait_ms, 0, 0, 3600000, PGC_SIGHUP, GUC_UNIT_MS);
 	define_text("pgraft.members_file", "File with the members that the cluster shall have.",
 				"The leader adds, restores and removes members to match it.", NULL, "", PGC_POSTMASTER,
 				GUC_SUPERUSER_ONLY, NULL);
@@ -155,7 +155,7 @@ define_failover(void)
 		"pgraft.durability", "How many standbys must have a commit.",
 		"\"quorum\" counts the available servers, \"strict\" all members. With \"async\", commits do not wait.", NULL,
 		0, durabilities, PGC_POSTMASTER);
-	define_number("pgraft.maximum_lag",
+	define_number("pgraft.max_failover_lag",
 				  "With asynchronous replication, a server that lacks more WAL is not promoted automatically.", NULL,
 				  NULL, 16 * 1024, 0, INT_MAX, PGC_POSTMASTER, GUC_UNIT_KB);
 	define_number("pgraft.standby_timeout", "A standby that is silent for longer no longer counts for commits.", NULL,

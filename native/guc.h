@@ -20,7 +20,7 @@ extern bool pgraft_fence_reads;
 extern int pgraft_config_version;
 extern int pgraft_fence_wait_ms;
 extern int pgraft_pooler_timeout_ms;
-extern int pgraft_stop_wait_s;
+extern int pgraft_stop_wait_ms;
 extern int pgraft_max_requests;
 extern int pgraft_large_buffers;
 extern int pgraft_command_timeout;

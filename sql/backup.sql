@@ -1,6 +1,6 @@
 /* ---------- backup ---------- */
 
-CREATE FUNCTION pgraft_backup(
+CREATE FUNCTION pgraft_kv_backup(
     path text,
     consistency text DEFAULT 'linearizable',
     OUT file text,
@@ -10,15 +10,15 @@ CREATE FUNCTION pgraft_backup(
     OUT index bigint,
     OUT revision bigint,
     OUT keys bigint,
-    OUT created timestamptz,
+    OUT created_at timestamptz,
     OUT log_tail bigint,
     OUT bytes bigint,
     OUT sha256 text)
-AS 'MODULE_PATHNAME', 'pgraft_backup'
+AS 'MODULE_PATHNAME', 'pgraft_kv_backup'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_backup(text, text) IS 'write the store to a new file on the server';
+COMMENT ON FUNCTION pgraft_kv_backup(text, text) IS 'write the store to a new file on the server';
 
-CREATE FUNCTION pgraft_backup_verify(
+CREATE FUNCTION pgraft_kv_backup_verify(
     path text,
     OUT file text,
     OUT cluster_id text,
@@ -27,15 +27,15 @@ CREATE FUNCTION pgraft_backup_verify(
     OUT index bigint,
     OUT revision bigint,
     OUT keys bigint,
-    OUT created timestamptz,
+    OUT created_at timestamptz,
     OUT log_tail bigint,
     OUT bytes bigint,
     OUT sha256 text)
-AS 'MODULE_PATHNAME', 'pgraft_backup_verify'
+AS 'MODULE_PATHNAME', 'pgraft_kv_backup_verify'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_backup_verify(text) IS 'read and verify a backup file on the server';
+COMMENT ON FUNCTION pgraft_kv_backup_verify(text) IS 'read and verify a backup file on the server';
 
-CREATE FUNCTION pgraft_rescue(
+CREATE FUNCTION pgraft_kv_rescue(
     path text,
     OUT file text,
     OUT cluster_id text,
@@ -44,13 +44,13 @@ CREATE FUNCTION pgraft_rescue(
     OUT index bigint,
     OUT revision bigint,
     OUT keys bigint,
-    OUT created timestamptz,
+    OUT created_at timestamptz,
     OUT log_tail bigint,
     OUT bytes bigint,
     OUT sha256 text)
-AS 'MODULE_PATHNAME', 'pgraft_rescue'
+AS 'MODULE_PATHNAME', 'pgraft_kv_rescue'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_rescue(text) IS
+COMMENT ON FUNCTION pgraft_kv_rescue(text) IS
     'after the loss of a majority:'
     ' write this node''s store and log, including uncommitted entries, to a new file on the server';
 
@@ -61,7 +61,7 @@ COMMENT ON FUNCTION pgraft_init(text) IS 'create a cluster from a backup, with t
 
 REVOKE ALL ON FUNCTION
     pgraft_init(text),
-    pgraft_backup(text, text),
-    pgraft_backup_verify(text),
-    pgraft_rescue(text)
+    pgraft_kv_backup(text, text),
+    pgraft_kv_backup_verify(text),
+    pgraft_kv_rescue(text)
 FROM PUBLIC;

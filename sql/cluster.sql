@@ -20,7 +20,7 @@ CREATE FUNCTION pgraft_send_credentials() RETURNS TABLE (member text, fingerprin
 AS 'MODULE_PATHNAME', 'pgraft_send_credentials'
 LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 5;
 COMMENT ON FUNCTION pgraft_send_credentials() IS
-    'send the credentials in pgraft.credentials_dir to all members, and show which ones each member uses';
+    'internal: send the credentials in pgraft.credentials_dir to all members, and show which ones each member uses';
 
 CREATE FUNCTION pgraft_replace_node(old_id integer, new_id integer, address text, port integer) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_replace_node'

@@ -35,7 +35,7 @@ CREATE FUNCTION pgraft_config() RETURNS TABLE (
 AS 'MODULE_PATHNAME', 'pgraft_config'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 50;
 COMMENT ON FUNCTION pgraft_config() IS
-    'settings of the cluster, and those that differ or wait for a restart, on each member';
+    'internal: settings of the cluster, and those that differ or wait for a restart, on each member';
 
 CREATE FUNCTION pgraft_config_history() RETURNS TABLE (
     version bigint,
@@ -46,7 +46,7 @@ CREATE FUNCTION pgraft_config_history() RETURNS TABLE (
     new_value text)
 AS 'MODULE_PATHNAME', 'pgraft_config_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 50;
-COMMENT ON FUNCTION pgraft_config_history() IS 'the last 100 changes of the configuration';
+COMMENT ON FUNCTION pgraft_config_history() IS 'internal: the last 100 changes of the configuration';
 
 CREATE FUNCTION pgraft_restart(pending_only boolean DEFAULT false) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_restart'

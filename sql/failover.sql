@@ -49,7 +49,7 @@ COMMENT ON FUNCTION pgraft_failover_disable() IS
     'promote no other server from now on, and let all servers start without pgraft;'
     ' returns false if failover was already disabled';
 
-CREATE FUNCTION pgraft_reinit(node text) RETURNS boolean
+CREATE FUNCTION pgraft_reinit(target text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_reinit'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_reinit(text) IS
@@ -91,7 +91,7 @@ CREATE FUNCTION pgraft_failover_status() RETURNS TABLE (
     before_recovery boolean)
 AS 'MODULE_PATHNAME', 'pgraft_failover_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_failover_status() IS 'state of each PostgreSQL server, as the leader knows it';
+COMMENT ON FUNCTION pgraft_failover_status() IS 'internal: state of each PostgreSQL server, as the leader knows it';
 
 CREATE FUNCTION pgraft_failover_history() RETURNS TABLE (
     epoch bigint,
@@ -105,12 +105,13 @@ CREATE FUNCTION pgraft_failover_history() RETURNS TABLE (
     lost_commits bigint)
 AS 'MODULE_PATHNAME', 'pgraft_failover_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 10;
-COMMENT ON FUNCTION pgraft_failover_history() IS 'the last 100 elections of a primary';
+COMMENT ON FUNCTION pgraft_failover_history() IS 'internal: the last 100 elections of a primary';
 
 CREATE FUNCTION pgraft_check_port(host text, port integer) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_check_port'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_check_port(text, integer) IS 'why this server cannot connect to a TCP port; null if it can';
+COMMENT ON FUNCTION pgraft_check_port(text, integer) IS
+    'internal: why this server cannot connect to a TCP port; null if it can';
 
 CREATE FUNCTION pgraft_check_replication() RETURNS TABLE (member text, error text, reachable boolean)
 AS 'MODULE_PATHNAME', 'pgraft_check_replication'
@@ -122,18 +123,18 @@ CREATE FUNCTION pgraft_start_would_fail() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_start_would_fail'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_start_would_fail() IS
-    'whether failover has found an error in the configuration with which this server would not start again';
+    'internal: whether failover has found an error in the configuration with which this server would not start again';
 
 CREATE FUNCTION pgraft_check_databases(standbys boolean DEFAULT true) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_check_databases'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_check_databases(boolean) IS
-    'look for missing locales and libraries now; pgraft.failover_status shows the result';
+    'internal: look for missing locales and libraries now; pgraft.failover_status shows the result';
 
 CREATE FUNCTION pgraft_free_disk_space() RETURNS bigint
 AS 'MODULE_PATHNAME', 'pgraft_free_disk_space'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_free_disk_space() IS 'free disk space in the data directory, in bytes';
+COMMENT ON FUNCTION pgraft_free_disk_space() IS 'internal: free disk space in the data directory, in bytes';
 
 CREATE FUNCTION pgraft_overridden_settings()
 RETURNS TABLE (name text, configured text, used text, reason text, hint text)

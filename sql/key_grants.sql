@@ -1,12 +1,12 @@
 /* ---------- grants on keys ---------- */
 
-CREATE FUNCTION pgraft_kv_grant(role name, prefix text, rights text) RETURNS boolean
+CREATE FUNCTION pgraft_kv_grant(role name, prefix text, privileges text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_grant'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_kv_grant(name, text, text) IS
     'grant a role, or public, rights on all keys with a prefix; returns false if nothing changed';
 
-CREATE FUNCTION pgraft_kv_revoke(role name, prefix text, rights text DEFAULT 'read, write') RETURNS boolean
+CREATE FUNCTION pgraft_kv_revoke(role name, prefix text, privileges text DEFAULT 'read, write') RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_revoke'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_kv_revoke(name, text, text) IS
@@ -25,14 +25,15 @@ CREATE FUNCTION pgraft_kv_grants() RETURNS TABLE (
     can_write boolean)
 AS 'MODULE_PATHNAME', 'pgraft_kv_grants'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_kv_grants() IS 'grants on keys, as this node knows them';
+COMMENT ON FUNCTION pgraft_kv_grants() IS 'internal: grants on keys, as this node knows them';
 
 CREATE FUNCTION pgraft_kv_grants_enforced() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_grants_enforced'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_kv_grants_enforced() IS 'whether grants on keys are enforced, as this node knows it';
+COMMENT ON FUNCTION pgraft_kv_grants_enforced() IS
+    'internal: whether grants on keys are enforced, as this node knows it';
 
-CREATE FUNCTION pgraft_kv_has_privilege(role name, key text, "right" text) RETURNS boolean
+CREATE FUNCTION pgraft_kv_has_privilege(role name, key text, privilege text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_kv_has_privilege'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_kv_has_privilege(name, text, text) IS

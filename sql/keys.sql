@@ -191,7 +191,7 @@ COMMENT ON FUNCTION pgraft_kv_list(bytea, bigint, bytea, bigint, text) IS
 CREATE FUNCTION pgraft_kv_watch(
     prefix text,
     from_revision bigint DEFAULT 0,
-    timeout_ms integer DEFAULT NULL,
+    timeout interval DEFAULT NULL,
     max_events integer DEFAULT 1000)
 RETURNS TABLE (
     revision bigint,
@@ -200,16 +200,16 @@ RETURNS TABLE (
     value text,
     version bigint,
     create_revision bigint,
-    modified_at timestamptz)
+    updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_watch'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_kv_watch(text, bigint, integer, integer) IS
+COMMENT ON FUNCTION pgraft_kv_watch(text, bigint, interval, integer) IS
     'changes to keys with a prefix, from a revision on; waits for the first one';
 
 CREATE FUNCTION pgraft_kv_watch(
     prefix bytea,
     from_revision bigint DEFAULT 0,
-    timeout_ms integer DEFAULT NULL,
+    timeout interval DEFAULT NULL,
     max_events integer DEFAULT 1000)
 RETURNS TABLE (
     revision bigint,
@@ -218,10 +218,10 @@ RETURNS TABLE (
     value bytea,
     version bigint,
     create_revision bigint,
-    modified_at timestamptz)
+    updated_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_kv_watch_bytea'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_kv_watch(bytea, bigint, integer, integer) IS
+COMMENT ON FUNCTION pgraft_kv_watch(bytea, bigint, interval, integer) IS
     'changes to keys with a prefix, from a revision on; waits for the first one';
 
 CREATE FUNCTION pgraft_kv_revision(consistency text DEFAULT NULL) RETURNS bigint
@@ -269,8 +269,8 @@ REVOKE ALL ON FUNCTION
     pgraft_kv_txn(jsonb, jsonb, jsonb),
     pgraft_kv_compact(bigint),
     pgraft_kv_reset(),
-    pgraft_kv_watch(text, bigint, integer, integer),
-    pgraft_kv_watch(bytea, bigint, integer, integer),
+    pgraft_kv_watch(text, bigint, interval, integer),
+    pgraft_kv_watch(bytea, bigint, interval, integer),
     pgraft_kv_get(text, text),
     pgraft_kv_get(bytea, text),
     pgraft_kv_get_entry(text, bigint, text),

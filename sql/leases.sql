@@ -23,7 +23,7 @@ CREATE FUNCTION pgraft_leases() RETURNS TABLE (
     granted_at timestamptz)
 AS 'MODULE_PATHNAME', 'pgraft_leases'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_leases() IS 'all TTL leases, as the leader sees them';
+COMMENT ON FUNCTION pgraft_leases() IS 'internal: all TTL leases, as the leader sees them';
 
 CREATE FUNCTION pgraft_lease_keys(lease bigint) RETURNS SETOF text
 AS 'MODULE_PATHNAME', 'pgraft_lease_keys'

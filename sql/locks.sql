@@ -11,7 +11,7 @@
 CREATE FUNCTION pgraft_queue_prefix(kind text, name text) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_queue_prefix'
 LANGUAGE C VOLATILE PARALLEL RESTRICTED;
-COMMENT ON FUNCTION pgraft_queue_prefix(text, text) IS 'prefix of the keys of a lock or an election';
+COMMENT ON FUNCTION pgraft_queue_prefix(text, text) IS 'internal: prefix of the keys of a lock or an election';
 
 CREATE FUNCTION pgraft_queue_places(prefix text)
 RETURNS TABLE (key text, value text, token bigint, lease bigint, since timestamptz)
@@ -23,7 +23,7 @@ AS $$
      WHERE substr(k.key, length(prefix) + 1) ~ '^[0-9a-f]{16}$'
 $$;
 COMMENT ON FUNCTION pgraft_queue_places(text) IS
-    'holder and waiters under a prefix; the holder has the lowest fencing token';
+    'internal: holder and waiters under a prefix; the holder has the lowest fencing token';
 
 CREATE FUNCTION pgraft_queue_leave(kind text, lease bigint) RETURNS boolean
 LANGUAGE plpgsql VOLATILE PARALLEL UNSAFE
@@ -43,7 +43,8 @@ EXCEPTION
         RETURN false;
 END
 $$;
-COMMENT ON FUNCTION pgraft_queue_leave(text, bigint) IS 'leave a queue; returns false if the lease had already ended';
+COMMENT ON FUNCTION pgraft_queue_leave(text, bigint) IS
+    'internal: leave a queue; returns false if the lease had already ended';
 
 CREATE FUNCTION pgraft_lock(
     name text,

@@ -45,7 +45,7 @@ CREATE FUNCTION pgraft_poolers() RETURNS TABLE (
     pid integer)
 AS 'MODULE_PATHNAME', 'pgraft_poolers'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_poolers() IS 'connection poolers whose agents are connected to this server';
+COMMENT ON FUNCTION pgraft_poolers() IS 'internal: connection poolers whose agents are connected to this server';
 
 CREATE VIEW pgraft.poolers AS
 SELECT p.name, p.address, p.version, p.paused, p.waiting_clients, p.reported_at, p.pid

@@ -104,7 +104,7 @@ CREATE FUNCTION pgraft_member_health() RETURNS TABLE (
     name text)
 AS 'MODULE_PATHNAME', 'pgraft_member_health'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 5;
-COMMENT ON FUNCTION pgraft_member_health() IS 'health of each member, as last measured by the leader';
+COMMENT ON FUNCTION pgraft_member_health() IS 'internal: health of each member, as last measured by the leader';
 
 CREATE FUNCTION pgraft_store_usage(OUT used bigint, OUT quota bigint, OUT is_full boolean)
 AS 'MODULE_PATHNAME', 'pgraft_store_usage'
@@ -115,25 +115,25 @@ CREATE FUNCTION pgraft_archiving_failed() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_archiving_failed'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_archiving_failed() IS
-    'whether this server is the primary and cannot archive its write-ahead log';
+    'internal: whether this server is the primary and cannot archive its write-ahead log';
 
 CREATE FUNCTION pgraft_certificate_expiry() RETURNS timestamptz
 AS 'MODULE_PATHNAME', 'pgraft_certificate_expiry'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_certificate_expiry() IS
-    'when the first certificate that this server uses expires; null without TLS';
+    'internal: when the first certificate that this server uses expires; null without TLS';
 
 CREATE FUNCTION pgraft_unused_slot() RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_unused_slot'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_unused_slot() IS
-    'the oldest unused replication slot of this server that holds back VACUUM, or null';
+    'internal: the oldest unused replication slot of this server that holds back VACUUM, or null';
 
 CREATE FUNCTION pgraft_pause_holds_back_vacuum() RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_pause_holds_back_vacuum'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED;
 COMMENT ON FUNCTION pgraft_pause_holds_back_vacuum() IS
-    'whether this server is a standby whose paused replay holds back VACUUM on the primary';
+    'internal: whether this server is a standby whose paused replay holds back VACUUM on the primary';
 
 CREATE FUNCTION pgraft_get_cluster_status() RETURNS TABLE (
     node_id integer,
@@ -188,16 +188,16 @@ AS 'MODULE_PATHNAME', 'pgraft_get_queue_status'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 10;
 COMMENT ON FUNCTION pgraft_get_queue_status() IS 'requests of this node''s sessions that are waiting or in progress';
 
-CREATE FUNCTION pgraft_lease_history() RETURNS TABLE (
+CREATE FUNCTION pgraft_leader_lease_history() RETURNS TABLE (
     node_id integer,
     term bigint,
     from_ns bigint,
     until_ns bigint,
     from_time timestamptz,
     ended text)
-AS 'MODULE_PATHNAME', 'pgraft_lease_history'
+AS 'MODULE_PATHNAME', 'pgraft_leader_lease_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 100;
-COMMENT ON FUNCTION pgraft_lease_history() IS
+COMMENT ON FUNCTION pgraft_leader_lease_history() IS
     'periods in which this node held the leader lease since the server started';
 
 REVOKE ALL ON FUNCTION
@@ -214,7 +214,7 @@ REVOKE ALL ON FUNCTION
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),
     pgraft_get_queue_status(),
-    pgraft_lease_history()
+    pgraft_leader_lease_history()
 FROM PUBLIC;
 
 GRANT EXECUTE ON FUNCTION
@@ -231,5 +231,5 @@ GRANT EXECUTE ON FUNCTION
     pgraft_get_nodes(),
     pgraft_get_nodes_from_raft(),
     pgraft_get_queue_status(),
-    pgraft_lease_history()
+    pgraft_leader_lease_history()
 TO pg_monitor;

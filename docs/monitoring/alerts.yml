@@ -96,11 +96,11 @@ groups:
           summary: 'The checks of {{ $labels.job }} have found problems'
           description: pgraft doctor and the status pages show them, and say what to do.
       - alert: PgraftMemberUnreachable
-        expr: min by (job, node) (pgraft_peer_reachable) == 0
+        expr: min by (job, node_id) (pgraft_peer_reachable) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The leader of {{ $labels.job }} cannot reach node {{ $labels.node }}'
+          summary: 'The leader of {{ $labels.job }} cannot reach node {{ $labels.node_id }}'
           description: Another failure can stop the cluster.
       - alert: PgraftMemberNotScraped
         expr: max by (job) (sum by (job, instance) (pgraft_peer_reachable)) + 1 - sum by (job) (up{job=~"pgraft.*"}) > 0
@@ -110,14 +110,14 @@ groups:
           summary: 'A member of {{ $labels.job }} is not monitored'
           description: Add the member to the targets of Prometheus, or check its metrics port.
       - alert: PgraftMemberLags
-        expr: max by (job, node) (pgraft_peer_lag_entries) > 10000
+        expr: max by (job, node_id) (pgraft_peer_lag_entries) > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Node {{ $labels.node }} of {{ $labels.job }} is {{ $value }} log entries behind'
+          summary: 'Node {{ $labels.node_id }} of {{ $labels.job }} is {{ $value }} log entries behind'
           description: The node is slow, or it is receiving a snapshot.
       - alert: PgraftManyElections
-        expr: sum by (job) (increase(pgraft_elections_total[10m])) > 3
+        expr: sum by (job) (increase(pgraft_leader_elections_won_total[10m])) > 3
         labels: {severity: warning}
         annotations:
           summary: 'The leader of {{ $labels.job }} changes often'
@@ -130,21 +130,21 @@ groups:
           summary: 'Requests to {{ $labels.job }} end with an unknown outcome'
           description: The leader changes, or it does not respond in time.
       - alert: PgraftStoreNearlyFull
-        expr: pgraft_store_live_bytes / pgraft_store_quota_bytes > 0.8
+        expr: pgraft_store_used_bytes / pgraft_store_quota_bytes > 0.8
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'The store of {{ $labels.instance }} is nearly full'
           description: Delete keys, or raise pgraft.max_store_size on all members. At 100 % writes are refused.
       - alert: PgraftFsyncSlow
-        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(pgraft_fsync_seconds_bucket[5m]))) > 0.25
+        expr: histogram_quantile(0.99, sum by (job, instance, le) (rate(pgraft_log_fsync_seconds_bucket[5m]))) > 0.25
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: 'The disk of {{ $labels.instance }} is slow'
           description: A leader whose fsync takes longer than pgraft.fsync_timeout hands over to a faster member.
       - alert: PgraftWorkerPauses
-        expr: sum by (job, instance) (increase(pgraft_round_delay_seconds_count[10m])) - sum by (job, instance) (increase(pgraft_round_delay_seconds_bucket{le="0.25"}[10m])) > 3
+        expr: sum by (job, instance) (increase(pgraft_worker_pause_seconds_count[10m])) - sum by (job, instance) (increase(pgraft_worker_pause_seconds_bucket{le="0.25"}[10m])) > 3
         labels: {severity: warning}
         annotations:
           summary: 'The pgraft worker of {{ $labels.instance }} is paused repeatedly'

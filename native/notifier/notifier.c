@@ -53,7 +53,7 @@
  */
 #define STATEMENT \
 	"SELECT pg_catalog.pg_notify('pgraft_events', pg_catalog.json_build_object(" \
-	"'node', $1, 'run', $2, 'id', $3, 'happened_at', $4, 'kind', $5, 'detail', $6)::pg_catalog.text)"
+	"'node_id', $1, 'run', $2, 'id', $3, 'happened_at', $4, 'kind', $5, 'detail', $6)::pg_catalog.text)"
 
 #define ARGUMENTS 6
 

@@ -97,7 +97,7 @@ wake_readers(void)
 	pgraft_set_latch_of((int32) pg_atomic_read_u32(&pgraft_shared->notifier_procno));
 }
 
-/* The last event about the leader lease was lease_acquired. */
+/* The last event about the leader lease was leader_lease_acquired. */
 static bool lease_reported = false;
 
 static void
@@ -110,9 +110,9 @@ write_event(int64 kind, int64 time_ms, const char *text, int len)
 	Assert((int64) pg_atomic_read_u64(&event->id) <= id);
 	pg_atomic_write_u64(&event->id, 0);
 	pg_write_barrier();
-	if (kind == PGRAFT_EVENT_LEASE_ACQUIRED)
+	if (kind == PGRAFT_EVENT_LEADER_LEASE_ACQUIRED)
 		lease_reported = true;
-	else if (kind == PGRAFT_EVENT_LEASE_LOST || kind == PGRAFT_EVENT_LEASE_RELEASED)
+	else if (kind == PGRAFT_EVENT_LEADER_LEASE_LOST || kind == PGRAFT_EVENT_LEADER_LEASE_RELEASED)
 		lease_reported = false;
 	event->time_ms = time_ms;
 	event->kind = kind;

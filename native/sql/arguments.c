@@ -7,8 +7,10 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
+#include "shmem/shared.h"
 #include "sql/arguments.h"
 
+#define NS_PER_US  INT64CONST(1000)
 #define US_PER_MS  INT64CONST(1000)
 #define MS_PER_DAY (USECS_PER_DAY / US_PER_MS)
 
@@ -49,6 +51,21 @@ pgraft_ttl_argument(FunctionCallInfo fcinfo, int number)
 				(errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("ttl must be between %d second and %d days",
 																  PGRAFT_LEASE_MS_MIN / 1000, PGRAFT_LEASE_DAYS_MAX)));
 	return ms;
+}
+
+/* Returns the timeout in nanoseconds; null means pgraft.command_timeout. */
+int64
+pgraft_timeout_argument(FunctionCallInfo fcinfo, int number)
+{
+	Interval *timeout;
+
+	if (PG_ARGISNULL(number))
+		return pgraft_command_timeout * PGRAFT_NS_PER_MS;
+	timeout = PG_GETARG_INTERVAL_P(number);
+	if (timeout->month != 0 || timeout->day != 0 || timeout->time < 0 || timeout->time > USECS_PER_HOUR)
+		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("timeout must be between 0 and 1 hour"),
+						errhint("To wait longer, call the function again.")));
+	return timeout->time * NS_PER_US;
 }
 
 /* Returns the read consistency; null means pgraft.read_consistency. */

@@ -24,6 +24,7 @@
 
 extern int64 pgraft_position_argument(FunctionCallInfo fcinfo, int number, const char *name, const char *hint);
 extern int64 pgraft_ttl_argument(FunctionCallInfo fcinfo, int number);
+extern int64 pgraft_timeout_argument(FunctionCallInfo fcinfo, int number);
 extern PgraftReadConsistency pgraft_consistency_argument(FunctionCallInfo fcinfo, int number);
 
 #endif /* PGRAFT_ARGUMENTS_H */

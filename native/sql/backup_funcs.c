@@ -17,9 +17,9 @@
 #include "sql/named_rows.h"
 #include "sql/single_value.h"
 
-PG_FUNCTION_INFO_V1(pgraft_backup);
-PG_FUNCTION_INFO_V1(pgraft_rescue);
-PG_FUNCTION_INFO_V1(pgraft_backup_verify);
+PG_FUNCTION_INFO_V1(pgraft_kv_backup);
+PG_FUNCTION_INFO_V1(pgraft_kv_rescue);
+PG_FUNCTION_INFO_V1(pgraft_kv_backup_verify);
 PG_FUNCTION_INFO_V1(pgraft_init_from);
 
 static void
@@ -68,7 +68,7 @@ begin_backup(StringInfo request, PgraftBackupSource source, PgraftBytes path)
 }
 
 Datum
-pgraft_backup(PG_FUNCTION_ARGS)
+pgraft_kv_backup(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
@@ -77,20 +77,20 @@ pgraft_backup(PG_FUNCTION_ARGS)
 	pgraft_not_null(fcinfo, 1, "consistency");
 	source =
 		pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL ? PGRAFT_BACKUP_LOCAL : PGRAFT_BACKUP_LINEARIZABLE;
-	check_file_privilege(true, "pgraft_backup");
+	check_file_privilege(true, "pgraft_kv_backup");
 	begin_backup(&request, source, path);
 	return pgraft_named_row_return(fcinfo, call_backup(fcinfo, &request, PGRAFT_CALL_FILE));
 }
 
 Datum
-pgraft_rescue(PG_FUNCTION_ARGS)
+pgraft_kv_rescue(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
 	int64 log_tail;
 	List *row;
 
-	check_file_privilege(true, "pgraft_rescue");
+	check_file_privilege(true, "pgraft_kv_rescue");
 	begin_backup(&request, PGRAFT_BACKUP_LOG_TAIL, path);
 	row = call_backup(fcinfo, &request, PGRAFT_CALL_FILE);
 	log_tail = pg_strtoint64(pgraft_column(row, "log_tail", ""));
@@ -98,18 +98,18 @@ pgraft_rescue(PG_FUNCTION_ARGS)
 					  errdetail_plural("It contains %lld log entry that is not known to be committed.",
 									   "It contains %lld log entries that are not known to be committed.",
 									   (unsigned long) log_tail, (long long) log_tail),
-					  errhint("Call pgraft_rescue() on every remaining member. Restore the file with the highest term "
-							  "and, among these, the highest index.")));
+					  errhint("Call pgraft_kv_rescue() on every remaining member. Restore the file with the highest "
+							  "term and, among these, the highest index.")));
 	return pgraft_named_row_return(fcinfo, row);
 }
 
 Datum
-pgraft_backup_verify(PG_FUNCTION_ARGS)
+pgraft_kv_backup_verify(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
 
-	check_file_privilege(false, "pgraft_backup_verify");
+	check_file_privilege(false, "pgraft_kv_backup_verify");
 	pgraft_wire_begin(&request, PGRAFT_OP_BACKUP_VERIFY);
 	pgraft_wire_put_bytes(&request, path);
 	return pgraft_named_row_return(fcinfo, call_backup(fcinfo, &request, 0));

@@ -21,8 +21,6 @@
 PG_FUNCTION_INFO_V1(pgraft_events);
 PG_FUNCTION_INFO_V1(pgraft_wait_event);
 
-#define NS_PER_US INT64CONST(1000)
-
 /* Returns the id of the last event that the caller has seen. */
 static int64
 since_argument(FunctionCallInfo fcinfo, int number)
@@ -37,21 +35,6 @@ since_argument(FunctionCallInfo fcinfo, int number)
 			 errdetail("The last event is %lld. Event ids restart at 1 when the server restarts.", (long long) last),
 			 errhint("Use 0 to get all stored events.")));
 	return since;
-}
-
-/* Returns the timeout in nanoseconds; null means pgraft.command_timeout. */
-static int64
-timeout_argument(FunctionCallInfo fcinfo, int number)
-{
-	Interval *timeout;
-
-	if (PG_ARGISNULL(number))
-		return pgraft_command_timeout * PGRAFT_NS_PER_MS;
-	timeout = PG_GETARG_INTERVAL_P(number);
-	if (timeout->month != 0 || timeout->day != 0 || timeout->time < 0 || timeout->time > USECS_PER_HOUR)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("timeout must be between 0 and 1 hour"),
-						errhint("To wait longer, call the function again.")));
-	return timeout->time * NS_PER_US;
 }
 
 static void
@@ -102,7 +85,7 @@ pgraft_wait_event(PG_FUNCTION_ARGS)
 
 	pgraft_require_preload();
 	since = since_argument(fcinfo, 0);
-	deadline_ns = pgraft_boottime() + timeout_argument(fcinfo, 1);
+	deadline_ns = pgraft_boottime() + pgraft_timeout_argument(fcinfo, 1);
 	InitMaterializedSRF(fcinfo, 0);
 	for (;;)
 	{

@@ -148,7 +148,7 @@ pgraft_failover_disable(PG_FUNCTION_ARGS)
 Datum
 pgraft_reinit(PG_FUNCTION_ARGS)
 {
-	PG_RETURN_BOOL(order("pgraft_reinit()", PGRAFT_ORDER_COPY, server_argument(fcinfo, 0, "node"), false, NULL));
+	PG_RETURN_BOOL(order("pgraft_reinit()", PGRAFT_ORDER_COPY, server_argument(fcinfo, 0, "target"), false, NULL));
 }
 
 Datum

@@ -76,7 +76,7 @@ change_grant(FunctionCallInfo fcinfo, PgraftOp op, const char *function)
 	role.data = role_argument(fcinfo, 0);
 	role.len = (int) strlen(role.data);
 	prefix = pgraft_prefix_argument(fcinfo, 1, PGRAFT_TEXT);
-	rights = rights_argument(fcinfo, 2, "rights");
+	rights = rights_argument(fcinfo, 2, "privileges");
 
 	/* Rights can also be revoked from a role that no longer exists. */
 	if (op == PGRAFT_OP_KEY_GRANT && !pgraft_is_public(role.data))
@@ -151,7 +151,7 @@ pgraft_kv_has_privilege(PG_FUNCTION_ARGS)
 {
 	char *role = role_argument(fcinfo, 0);
 	PgraftBytes key = pgraft_key_argument(fcinfo, 1, PGRAFT_TEXT);
-	uint32 rights = rights_argument(fcinfo, 2, "right");
+	uint32 rights = rights_argument(fcinfo, 2, "privilege");
 
 	for (uint32 right = PGRAFT_RIGHT_READ; right <= PGRAFT_RIGHT_WRITE; right <<= 1)
 	{

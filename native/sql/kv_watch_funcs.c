@@ -23,8 +23,7 @@
 #include "sql/session_wait.h"
 #include "store/acl.h"
 
-#define PAGE_BYTES	   (256 * 1024)
-#define TIMEOUT_MS_MAX 3600000
+#define PAGE_BYTES (256 * 1024)
 
 /* The state of a call. */
 typedef struct Watch
@@ -124,22 +123,6 @@ add_error_context(void *argument)
 	errcontext("change of a key at revision %lld", (long long) ((Watch *) argument)->revision);
 }
 
-/* Returns the timeout in milliseconds; null means pgraft.command_timeout. */
-static int
-timeout_argument(FunctionCallInfo fcinfo, int number)
-{
-	int timeout;
-
-	if (PG_ARGISNULL(number))
-		return pgraft_command_timeout;
-	timeout = PG_GETARG_INT32(number);
-	if (timeout < 0 || timeout > TIMEOUT_MS_MAX)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
-						errmsg("timeout_ms must be between 0 and %d", TIMEOUT_MS_MAX),
-						errhint("To wait longer, call the function again.")));
-	return timeout;
-}
-
 /* Checks the arguments and prepares the result. */
 static void
 begin_watch(Watch *watch, FunctionCallInfo fcinfo)
@@ -149,7 +132,7 @@ begin_watch(Watch *watch, FunctionCallInfo fcinfo)
 	pgraft_access_require(&watch->access, PGRAFT_RIGHT_READ, watch->page.prefix, true);
 	watch->page.from.revision =
 		pgraft_position_argument(fcinfo, 1, "from_revision", "Use 0 to start with the next change.");
-	watch->deadline_ns = pgraft_boottime() + timeout_argument(fcinfo, 2) * PGRAFT_NS_PER_MS;
+	watch->deadline_ns = pgraft_boottime() + pgraft_timeout_argument(fcinfo, 2);
 	pgraft_not_null(fcinfo, 3, "max_events");
 	watch->max_rows = PG_GETARG_INT32(3);
 	if (watch->max_rows <= 0)

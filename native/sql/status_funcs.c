@@ -21,7 +21,7 @@ PG_FUNCTION_INFO_V1(pgraft_get_leader);
 PG_FUNCTION_INFO_V1(pgraft_get_term);
 PG_FUNCTION_INFO_V1(pgraft_get_worker_state);
 PG_FUNCTION_INFO_V1(pgraft_node_status);
-PG_FUNCTION_INFO_V1(pgraft_lease_history);
+PG_FUNCTION_INFO_V1(pgraft_leader_lease_history);
 PG_FUNCTION_INFO_V1(pgraft_store_usage);
 
 Datum
@@ -195,7 +195,7 @@ lease_state(const PgraftLeaseInterval *lease, int64 now)
  * are skipped.
  */
 Datum
-pgraft_lease_history(PG_FUNCTION_ARGS)
+pgraft_leader_lease_history(PG_FUNCTION_ARGS)
 {
 	PgraftRow row = {.columns = 0};
 	const PgraftStatus *status;

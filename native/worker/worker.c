@@ -132,13 +132,13 @@ report_exit(void)
 	if (reason == NULL && exit_reason != NULL)
 		pgraft_event_report(PGRAFT_EVENT_WORKER_STOPPED, "%s", exit_reason);
 	else if (reason != NULL)
-		pgraft_event_report(PGRAFT_EVENT_WORKER_DIED, "%s", reason);
+		pgraft_event_report(PGRAFT_EVENT_WORKER_CRASHED, "%s", reason);
 	else if (failure_reported)
 		return;
 	else if (status->worker_state == PGRAFT_WORKER_ERROR)
-		pgraft_event_report(PGRAFT_EVENT_WORKER_DIED, "%s", status->message);
+		pgraft_event_report(PGRAFT_EVENT_WORKER_CRASHED, "%s", status->message);
 	else
-		pgraft_event_report(PGRAFT_EVENT_WORKER_DIED, "the process exited");
+		pgraft_event_report(PGRAFT_EVENT_WORKER_CRASHED, "the process exited");
 }
 
 /* ---------- start and exit ---------- */
@@ -169,7 +169,7 @@ worker_exits(int code, Datum argument)
 	pgraft_events_drain(true);
 	/* A stopped engine cannot report that its lease expired, so the worker does. */
 	if (pgraft_event_lease_reported())
-		pgraft_event_report(PGRAFT_EVENT_LEASE_LOST,
+		pgraft_event_report(PGRAFT_EVENT_LEADER_LEASE_LOST,
 							had_lease ? "the worker stopped" : "the lease expired before the worker stopped");
 	report_exit();
 }

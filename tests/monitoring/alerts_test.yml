@@ -16,8 +16,8 @@ tests:
       - &primary {series: 'pgraft_is_primary{job="pgraft", instance="db1"}', values: '1x90'}
       - &standby2 {series: 'pgraft_is_primary{job="pgraft", instance="db2"}', values: '0x90'}
       - &standby3 {series: 'pgraft_is_primary{job="pgraft", instance="db3"}', values: '0x90'}
-      - &peer2 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node="2"}', values: '1x90'}
-      - &peer3 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node="3"}', values: '1x90'}
+      - &peer2 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="2"}', values: '1x90'}
+      - &peer3 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x90'}
     promql_expr_test:
       - {eval_time: 90m, expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})'}
 
@@ -25,7 +25,7 @@ tests:
     input_series:
       [*up1, *up2, *leader, *follower2, *primary, *standby2, *peer2,
        {series: 'up{job="pgraft", instance="db3"}', values: '1x20 0x70'},
-       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node="3"}', values: '1x20 0x70'}]
+       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x20 0x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -141,7 +141,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2,
-       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node="3"}', values: '1x20 0x70'}]
+       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x20 0x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -163,7 +163,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_peer_lag_entries{job="pgraft", instance="db1", node="3"}', values: '0x20 20000x70'}]
+       {series: 'pgraft_peer_lag_entries{job="pgraft", instance="db1", node_id="3"}', values: '0x20 20000x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -174,7 +174,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_elections_total{job="pgraft", instance="db1"}', values: '1x20 2+1x70'}]
+       {series: 'pgraft_leader_elections_won_total{job="pgraft", instance="db1"}', values: '1x20 2+1x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -196,7 +196,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_store_live_bytes{job="pgraft", instance="db1"}', values: '70x20 90x70'},
+       {series: 'pgraft_store_used_bytes{job="pgraft", instance="db1"}', values: '70x20 90x70'},
        {series: 'pgraft_store_quota_bytes{job="pgraft", instance="db1"}', values: '100x90'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
@@ -208,9 +208,9 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_fsync_seconds_bucket{job="pgraft", instance="db1", le="0.25"}', values: '0+100x20 2000x70'},
-       {series: 'pgraft_fsync_seconds_bucket{job="pgraft", instance="db1", le="0.5"}', values: '0+100x90'},
-       {series: 'pgraft_fsync_seconds_bucket{job="pgraft", instance="db1", le="+Inf"}', values: '0+100x90'}]
+       {series: 'pgraft_log_fsync_seconds_bucket{job="pgraft", instance="db1", le="0.25"}', values: '0+100x20 2000x70'},
+       {series: 'pgraft_log_fsync_seconds_bucket{job="pgraft", instance="db1", le="0.5"}', values: '0+100x90'},
+       {series: 'pgraft_log_fsync_seconds_bucket{job="pgraft", instance="db1", le="+Inf"}', values: '0+100x90'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -221,8 +221,8 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_round_delay_seconds_bucket{job="pgraft", instance="db1", le="0.25"}', values: '0+5x90'},
-       {series: 'pgraft_round_delay_seconds_count{job="pgraft", instance="db1"}', values: '0+5x20 106+6x70'}]
+       {series: 'pgraft_worker_pause_seconds_bucket{job="pgraft", instance="db1", le="0.25"}', values: '0+5x90'},
+       {series: 'pgraft_worker_pause_seconds_count{job="pgraft", instance="db1"}', values: '0+5x20 106+6x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m

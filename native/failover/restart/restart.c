@@ -152,14 +152,14 @@ delay_stop(int signal_number)
 		return false;
 	failover = pgraft_failover();
 	poolers_s = pgraft_poolers_limit_seconds();
-	needed = pgraft_stop_wait_s > 0 && pgraft_boottime() < PGRAFT_READ(failover->needed_until_ns);
+	needed = pgraft_stop_wait_ms > 0 && pgraft_boottime() < PGRAFT_READ(failover->needed_until_ns);
 	/* Without a recent lease, the engine does not respond, or another server may be the primary. */
 	if (failover->role == PGRAFT_SERVER_PRIMARY ?
 			failover->lease_expiry_ns + LATE_RENEWAL_NS <= pgraft_boottime() :
 			failover->role != PGRAFT_SERVER_STANDBY || (poolers_s == 0 && !needed))
 		return false;
 	stop_delayed = true;
-	failover->stop_wait_ends_ns = needed ? pgraft_boottime() + pgraft_stop_wait_s * PGRAFT_NS_PER_S : 0;
+	failover->stop_wait_ends_ns = needed ? pgraft_boottime() + pgraft_stop_wait_ms * PGRAFT_NS_PER_MS : 0;
 	failover->stop_waits = needed;
 	pg_write_barrier();
 	failover->stopping = signal_number;

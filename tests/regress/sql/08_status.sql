@@ -21,9 +21,10 @@ SELECT * FROM pgraft_get_queue_status();
 -- intervals do not overlap, and the last one is still active
 SELECT count(*) >= 1 AS intervals, bool_and(node_id = 1) AS mine, bool_and(until_ns > from_ns) AS forward,
        count(*) FILTER (WHERE ended = 'running') AS running
-  FROM pgraft_lease_history();
+  FROM pgraft_leader_lease_history();
 SELECT count(*)
-  FROM pgraft_lease_history() a JOIN pgraft_lease_history() b ON a.from_ns < b.from_ns AND b.from_ns < a.until_ns;
+  FROM pgraft_leader_lease_history() a JOIN pgraft_leader_lease_history() b
+    ON a.from_ns < b.from_ns AND b.from_ns < a.until_ns;
 
 SELECT leader_id, state, num_nodes, node_id, address, worker_status, initialized, is_leader FROM pgraft_cluster_state;
 SELECT worker_state, leader_id, state, is_leader, num_nodes FROM pgraft_cluster_overview;
@@ -48,7 +49,7 @@ SELECT node_id, reachable, is_active FROM pgraft_log_get_replication_status();
 SELECT * FROM pgraft.alarm_list;
 SELECT (u.used > 0) = (s.keys > 0) AS used, u.quota = s.store_quota AS quota, u.is_full
   FROM pgraft_store_usage() u CROSS JOIN pgraft_node_status() s;
-SELECT count(*) >= 1 AS history FROM pgraft_lease_history();
+SELECT count(*) >= 1 AS history FROM pgraft_leader_lease_history();
 SELECT endpoint IS NOT NULL AS endpoint, hash IS NOT NULL AS hash FROM pgraft.endpoint_hashkv;
 
 SELECT pgraft_set_debug(true), pgraft_set_debug(false);

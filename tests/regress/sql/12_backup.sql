@@ -7,58 +7,58 @@ SELECT current_setting('data_directory') || '.backup' AS file \gset
 \set copy :file '.copy'
 
 SELECT pgraft_kv_put('backup/a', '1'), pgraft_kv_put('backup/b', '2');
-CREATE TEMP TABLE written AS SELECT * FROM pgraft_backup(:'file');
+CREATE TEMP TABLE written AS SELECT * FROM pgraft_kv_backup(:'file');
 SELECT file = :'file' AS file, cluster_id, node_id, term = pgraft_get_term() AS term, index > 0 AS index,
        revision = pgraft_kv_revision() AS revision, keys = (SELECT num_entries FROM pgraft_kv_get_stats()) AS keys,
-       created BETWEEN now() - interval '1 minute' AND now() + interval '1 minute' AS created, log_tail,
+       created_at BETWEEN now() - interval '1 minute' AND now() + interval '1 minute' AS created, log_tail,
        bytes = (pg_stat_file(:'file')).size AS bytes, length(sha256)
   FROM written;
-SELECT v.* = w.* AS same FROM pgraft_backup_verify(:'file') v, written w;
+SELECT v.* = w.* AS same FROM pgraft_kv_backup_verify(:'file') v, written w;
 -- the last 32 bytes are the SHA-256 digest of all bytes before them
 SELECT encode(sha256(substr(content, 1, length(content) - 32)), 'hex') = sha256 AS content,
        encode(substr(content, length(content) - 31), 'hex') = sha256 AS trailer
   FROM (SELECT pg_read_binary_file(:'file') AS content) c, written;
-SELECT keys > 0 AS keys FROM pgraft_backup(:'copy', 'local');
+SELECT keys > 0 AS keys FROM pgraft_kv_backup(:'copy', 'local');
 
 -- errors; show only the SQLSTATE, because the messages contain paths
 \set VERBOSITY sqlstate
-SELECT pgraft_backup(:'file');
-SELECT pgraft_rescue(:'file' || '.rescue');
+SELECT pgraft_kv_backup(:'file');
+SELECT pgraft_kv_rescue(:'file' || '.rescue');
 SELECT pgraft_init(:'file');
-SELECT pgraft_backup('relative/path');
-SELECT pgraft_backup('');
-SELECT pgraft_backup('/' || repeat('x', 1023));
-SELECT pgraft_backup('/no/such/directory/at/all');
-SELECT pgraft_backup(current_setting('data_directory') || '/backup');
-SELECT pgraft_backup(current_setting('data_directory') || '/base/../backup');
-SELECT pgraft_backup(current_setting('data_directory') || '.pgraft/backup');
-SELECT pgraft_backup(:'file' || '.other', 'quick');
-SELECT pgraft_backup(NULL);
-SELECT pgraft_backup(:'file' || '.other', NULL);
-SELECT pgraft_rescue(NULL);
-SELECT pgraft_backup_verify(NULL);
+SELECT pgraft_kv_backup('relative/path');
+SELECT pgraft_kv_backup('');
+SELECT pgraft_kv_backup('/' || repeat('x', 1023));
+SELECT pgraft_kv_backup('/no/such/directory/at/all');
+SELECT pgraft_kv_backup(current_setting('data_directory') || '/backup');
+SELECT pgraft_kv_backup(current_setting('data_directory') || '/base/../backup');
+SELECT pgraft_kv_backup(current_setting('data_directory') || '.pgraft/backup');
+SELECT pgraft_kv_backup(:'file' || '.other', 'quick');
+SELECT pgraft_kv_backup(NULL);
+SELECT pgraft_kv_backup(:'file' || '.other', NULL);
+SELECT pgraft_kv_rescue(NULL);
+SELECT pgraft_kv_backup_verify(NULL);
 SELECT pgraft_init(NULL);
-SELECT pgraft_backup_verify(:'file' || '.missing');
-SELECT pgraft_backup_verify(current_setting('data_directory'));
-SELECT pgraft_backup_verify('/dev/zero');
-SELECT pgraft_backup_verify(current_setting('data_directory') || '/PG_VERSION');
+SELECT pgraft_kv_backup_verify(:'file' || '.missing');
+SELECT pgraft_kv_backup_verify(current_setting('data_directory'));
+SELECT pgraft_kv_backup_verify('/dev/zero');
+SELECT pgraft_kv_backup_verify(current_setting('data_directory') || '/PG_VERSION');
 \set VERBOSITY default
-SELECT pgraft_backup_verify('backup');
+SELECT pgraft_kv_backup_verify('backup');
 
 -- in addition to EXECUTE, callers need the right to access server files
 CREATE ROLE pgraft_operator;
-GRANT EXECUTE ON FUNCTION pgraft_backup(text, text), pgraft_rescue(text), pgraft_backup_verify(text),
+GRANT EXECUTE ON FUNCTION pgraft_kv_backup(text, text), pgraft_kv_rescue(text), pgraft_kv_backup_verify(text),
     pgraft_init(text) TO pgraft_operator;
 SET ROLE pgraft_operator;
-SELECT pgraft_backup('/tmp/backup');
-SELECT pgraft_rescue('/tmp/backup');
-SELECT pgraft_backup_verify('/tmp/backup');
+SELECT pgraft_kv_backup('/tmp/backup');
+SELECT pgraft_kv_rescue('/tmp/backup');
+SELECT pgraft_kv_backup_verify('/tmp/backup');
 SELECT pgraft_init('/tmp/backup');
 RESET ROLE;
 GRANT pg_read_server_files TO pgraft_operator;
 SET ROLE pgraft_operator;
-SELECT keys > 0 AS keys FROM pgraft_backup_verify(:'file');
-SELECT pgraft_backup('/tmp/backup');
+SELECT keys > 0 AS keys FROM pgraft_kv_backup_verify(:'file');
+SELECT pgraft_kv_backup('/tmp/backup');
 RESET ROLE;
 DROP OWNED BY pgraft_operator;
 DROP ROLE pgraft_operator;

@@ -7,7 +7,8 @@ SELECT kind, detail ~ '^process \d+, start \d+ of this server$' AS detail
   FROM pgraft.events WHERE kind = 'worker_started' ORDER BY id LIMIT 1;
 SELECT kind, detail ~ '^first leads in term \d+$' AS detail
   FROM pgraft.events WHERE kind = 'leader_changed' ORDER BY id LIMIT 1;
-SELECT kind, detail ~ '^in term \d+$' AS detail FROM pgraft.events WHERE kind = 'lease_acquired' ORDER BY id LIMIT 1;
+SELECT kind, detail ~ '^in term \d+$' AS detail FROM pgraft.events
+ WHERE kind = 'leader_lease_acquired' ORDER BY id LIMIT 1;
 SELECT max(id) - min(id) + 1 = count(*) AS without_gap,
        bool_and(run BETWEEN pg_postmaster_start_time() - interval '1 minute' AND now()) AS of_this_run,
        bool_and(happened_at BETWEEN run - interval '1 minute' AND now() + interval '1 minute') AS since_then

@@ -28,7 +28,7 @@ SELECT pgraft_kv_put('lease/3', 'free');
 SELECT pgraft_lease_revoke(lease) FROM got WHERE what = 'b';
 SELECT pgraft_lease_revoke(lease) FROM got WHERE what = 'a';
 SELECT key, value FROM pgraft_kv_list('lease/');
-SELECT event, key FROM pgraft_kv_watch('lease/', pgraft_kv_revision(), 0);
+SELECT event, key FROM pgraft_kv_watch('lease/', pgraft_kv_revision(), '0');
 
 -- errors
 \set SHOW_CONTEXT never
@@ -133,7 +133,7 @@ SELECT * FROM pgraft_lock('busy', wait => '10 ms');
 SELECT count(*) FROM got WHERE what = 'busy';
 COMMIT;
 BEGIN;
-DECLARE waits SCROLL CURSOR FOR SELECT n, event FROM generate_series(1, 3) n, pgraft_kv_watch('nothing/', 0, 10);
+DECLARE waits SCROLL CURSOR FOR SELECT n, event FROM generate_series(1, 3) n, pgraft_kv_watch('nothing/', 0, '10 ms');
 FETCH 2 FROM waits;
 FETCH BACKWARD 1 FROM waits;
 DECLARE canceled CURSOR WITH HOLD FOR SELECT * FROM pgraft_lock('busy');
@@ -145,7 +145,7 @@ FETCH canceled;
 ROLLBACK TO before;
 SELECT count(*) FROM got WHERE what = 'busy';
 CLOSE canceled;
-DECLARE held CURSOR WITH HOLD FOR SELECT event FROM pgraft_kv_watch('nothing/', 0, 10);
+DECLARE held CURSOR WITH HOLD FOR SELECT event FROM pgraft_kv_watch('nothing/', 0, '10 ms');
 COMMIT;
 FETCH held;
 CLOSE held;

@@ -14,7 +14,8 @@ DECLARE
 BEGIN
     FOR f IN SELECT p.oid FROM pg_proc p JOIN pg_depend d ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid
               WHERE d.deptype = 'e' AND d.refobjid = (SELECT oid FROM pg_extension WHERE extname = 'pgraft')
-                AND p.proname ~ '^pgraft_(kv|lock|unlock|lease)' AND p.proname !~ '^pgraft_kv_(grant|revoke|enforce)'
+                AND p.proname ~ '^pgraft_(kv|lock|unlock|lease)'
+                AND p.proname !~ '^pgraft_kv_(grant|revoke|enforce|backup|rescue)'
     LOOP
         EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO grants_app, grants_team, grants_noinherit', f);
     END LOOP;
@@ -92,8 +93,8 @@ SELECT pgraft_kv_exists('seen/1'), pgraft_kv_exists('\x7365656e2f32'::bytea);
 SELECT key FROM pgraft_kv_list('app/', 2);
 SELECT key FROM pgraft_kv_list('app/', start_after => 'app/3', consistency => 'local');
 SELECT key FROM pgraft_kv_list('\x7365656e2f'::bytea);
-SELECT event, key FROM pgraft_kv_watch('seen/', 0, 0);
-SELECT event FROM pgraft_kv_watch('\x7365656e2f'::bytea, 0, 0);
+SELECT event, key FROM pgraft_kv_watch('seen/', 0, '0');
+SELECT event FROM pgraft_kv_watch('\x7365656e2f'::bytea, 0, '0');
 SELECT pgraft_kv_compare_and_set('app/1', 'a', 'b'),
        pgraft_kv_compare_and_set('\x6170702f32'::bytea, NULL, '\x00'::bytea);
 SELECT pgraft_kv_compare_and_set_revision('app/1', 1, 'x'),
@@ -132,8 +133,8 @@ SELECT * FROM pgraft_kv_list('', start_after => 'app/');
 SELECT * FROM pgraft_kv_list('\x6f'::bytea);
 SELECT * FROM pgraft.kv;
 SELECT pgraft_kv_list_keys();
-SELECT * FROM pgraft_kv_watch('sent/', 0, 0);
-SELECT * FROM pgraft_kv_watch('\x73656e74'::bytea, 0, 0);
+SELECT * FROM pgraft_kv_watch('sent/', 0, '0');
+SELECT * FROM pgraft_kv_watch('\x73656e74'::bytea, 0, '0');
 SELECT pgraft_kv_compare_and_set('seen/1', '2', 'x');
 SELECT pgraft_kv_compare_and_set('sent/1', '3', 'x');
 SELECT pgraft_kv_compare_and_set('\x73656e742f31'::bytea, NULL, '\x01'::bytea);

@@ -109,7 +109,7 @@ public final class Pgraft {
                 return ExitStatus.SUCCESS;
             }
             checkAvailable(command);
-            out.field("command", command.getCommandName());
+            out.field("command", command.getCommandSpec().qualifiedName().replaceFirst("^pgraft ", ""));
             action.run(out);
             out.flush();
             return action.status();

@@ -16,7 +16,7 @@ public record Backup(BackupFacts facts, long bytes, String digest) {
         return new Backup(facts, bytes, HexFormat.of().formatHex(digest));
     }
 
-    /** The response to a request for this backup: the row of {@code pgraft_backup()}. */
+    /** The response to a request for this backup: the row of {@code pgraft_kv_backup()}. */
     public ByteBuffer response() {
         return Row.response(List.of(new Row()
                 .value("cluster_id", facts.clusterId())
@@ -25,7 +25,7 @@ public record Backup(BackupFacts facts, long bytes, String digest) {
                 .count("index", facts.position().index())
                 .count("revision", facts.revision())
                 .count("keys", facts.keys())
-                .time("created", facts.createdMillis())
+                .time("created_at", facts.createdMillis())
                 .value("log_tail", facts.logTail())
                 .value("bytes", bytes)
                 .value("sha256", digest)));

@@ -18,7 +18,7 @@ final class LeaseEvents {
     void renewed(long ofTerm) {
         if (term != ofTerm) {
             term = ofTerm;
-            eventSink.report(EventKind.LEASE_ACQUIRED, "in term " + ofTerm);
+            eventSink.report(EventKind.LEADER_LEASE_ACQUIRED, "in term " + ofTerm);
         }
     }
 
@@ -30,7 +30,7 @@ final class LeaseEvents {
     /** Called when the lease is revoked before it expires. */
     void lost(String why) {
         if (term != 0) {
-            eventSink.report(EventKind.LEASE_LOST, "in term " + term + ": " + why);
+            eventSink.report(EventKind.LEADER_LEASE_LOST, "in term " + term + ": " + why);
             term = 0;
         }
     }
@@ -38,7 +38,7 @@ final class LeaseEvents {
     /** Called when the lease is released. */
     void released() {
         if (term != 0) {
-            eventSink.report(EventKind.LEASE_RELEASED, "in term " + term);
+            eventSink.report(EventKind.LEADER_LEASE_RELEASED, "in term " + term);
             term = 0;
         }
     }

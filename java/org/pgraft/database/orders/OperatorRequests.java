@@ -70,7 +70,8 @@ public final class OperatorRequests {
             throw refused(
                     "the " + orders.cutover().kind().word() + " is in progress",
                     "",
-                    "Retry when it has finished, or run SELECT pgraft_cutover_order('cancel').");
+                    "Retry when it has finished, or run "
+                            + orders.cutover().kind().cancelCommand() + ".");
         }
         return switch (order.kind()) {
             case PAUSE -> new Accepted(pause(orders), 0);

@@ -44,6 +44,10 @@ public record Cutover(
         /** A standby has kept the data from before an upgrade. */
         ROLLBACK;
 
+        public String cancelCommand() {
+            return this == RESTORE ? "pgraft restore --cancel" : "pgraft upgrade --cancel";
+        }
+
         public String word() {
             return name().toLowerCase(Locale.ROOT);
         }

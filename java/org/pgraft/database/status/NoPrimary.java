@@ -86,7 +86,8 @@ public final class NoPrimary {
             case CUTOVER ->
                 new Obstacle(
                         "the " + state.orders().cutover().kind().word() + " is in progress",
-                        "Wait. To continue with the old data instead, run SELECT pgraft_cutover_order('cancel').");
+                        "Wait. To continue with the old data instead, run "
+                                + state.orders().cutover().kind().cancelCommand() + ".");
             case SHUT_DOWN -> shutDown();
             case PAUSED -> paused();
             case PAUSED_WITH_LESS_DATA ->
@@ -156,7 +157,7 @@ public final class NoPrimary {
             return new Obstacle(waitingFor(missing), hint(missing, needed));
         }
         return new Obstacle(
-                waitingFor(missing) + (lossless ? "" : "; the others may lack more than pgraft.maximum_lag"),
+                waitingFor(missing) + (lossless ? "" : "; the others may lack more than pgraft.max_failover_lag"),
                 sentences(
                         hint(missing, needed),
                         candidate().map(name -> acceptLoss(missing, name)).orElseGet(this::withoutCandidate)));

@@ -226,8 +226,8 @@ public final class Errors {
                 SqlState.NOT_ACCEPTED,
                 "could not write the backup: this node did not catch up with a leader in time",
                 "No file was written.",
-                "Retry the request. To back up the state of this node, which may be older, run pgraft_backup(path,"
-                        + " 'local'). If a majority of the members is permanently lost, run pgraft_rescue(path).");
+                "Retry the request. To back up the state of this node, which may be older, run pgraft_kv_backup(path,"
+                        + " 'local'). If a majority of the members is permanently lost, run pgraft_kv_rescue(path).");
     }
 
     public static Failure rescueNotNeeded() {
@@ -235,7 +235,7 @@ public final class Errors {
                 SqlState.WRONG_STATE,
                 "the cluster has a leader",
                 "A rescue is only needed when a majority of the members is permanently lost.",
-                "Use pgraft_backup().");
+                "Use pgraft_kv_backup().");
     }
 
     public static Failure corrupted(String message, String detail) {

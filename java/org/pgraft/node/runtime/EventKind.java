@@ -9,11 +9,11 @@ public enum EventKind {
     /** The Raft group has another leader, or none. */
     LEADER_CHANGED,
     /** This node acquired the leader lease. */
-    LEASE_ACQUIRED,
+    LEADER_LEASE_ACQUIRED,
     /** The leader lease of this node expired or was cleared. */
-    LEASE_LOST,
+    LEADER_LEASE_LOST,
     /** This node released its leader lease. */
-    LEASE_RELEASED,
+    LEADER_LEASE_RELEASED,
     MEMBER_ADDED,
     MEMBER_REMOVED,
     SNAPSHOT_TAKEN,

@@ -16,16 +16,16 @@ public final class Latencies {
     };
 
     private final Histogram commit =
-            histogram("pgraft_commit_seconds", "Time from the proposal of a batch until the leader has applied it.");
+            histogram("pgraft_log_commit_seconds", "Time from the proposal of a batch until the leader has applied it.");
     private final Histogram apply = histogram(
-            "pgraft_apply_seconds",
+            "pgraft_log_apply_seconds",
             "Time to apply a log entry to the store, or several that are committed at the same time.");
     private final Histogram gcPause = histogram(
             "pgraft_gc_pause_seconds", "Duration of Java garbage collections, during which the worker stops.");
     private final Histogram roundDelay = histogram(
-            "pgraft_round_delay_seconds",
+            "pgraft_worker_pause_seconds",
             "Delay of the worker's periodic rounds, caused by pauses of the process or the machine.");
-    private final Histogram fsync = histogram("pgraft_fsync_seconds", "Duration of an fsync of this node's log.");
+    private final Histogram fsync = histogram("pgraft_log_fsync_seconds", "Duration of an fsync of this node's log.");
 
     private static Histogram histogram(String name, String help) {
         return Histogram.build().name(name).help(help).buckets(BUCKETS).create();

@@ -53,7 +53,7 @@ public record FailoverSettings(
                 raw.text("server_programs"),
                 raw.text("replication_options"),
                 raw.text("durability").equals("strict"),
-                raw.text("durability").equals("async") ? raw.number("maximum_lag") : NO_LOSS,
+                raw.text("durability").equals("async") ? raw.number("max_failover_lag") : NO_LOSS,
                 raw.integer("standby_timeout"),
                 raw.integer("fence_wait"),
                 raw.on("witness") ? WITNESS : raw.integer("failover_priority"),

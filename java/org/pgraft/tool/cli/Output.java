@@ -4,6 +4,8 @@ import com.github.freva.asciitable.AsciiTable;
 import com.github.freva.asciitable.Column;
 import com.github.freva.asciitable.HorizontalAlign;
 import com.google.gson.GsonBuilder;
+import com.google.gson.JsonPrimitive;
+import com.google.gson.JsonSerializer;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -57,7 +59,7 @@ public final class Output {
         System.err.println("warning: " + printable(line));
     }
 
-    /** Adds a field to the JSON object. The value can consist of texts, numbers, lists, maps and records. */
+    /** Adds a field to the JSON object. The value can consist of texts, numbers, times, lists, maps and records. */
     public void field(String name, Object value) {
         fields.put(name, value);
     }
@@ -88,7 +90,9 @@ public final class Output {
     /** Prints the JSON object, and begins a new one. */
     public void flush() {
         if (json && !fields.isEmpty()) {
+            final JsonSerializer<Timestamp> times = (time, type, context) -> new JsonPrimitive(time.json());
             System.out.println(new GsonBuilder()
+                    .registerTypeAdapter(Timestamp.class, times)
                     .serializeNulls()
                     .disableHtmlEscaping()
                     .create()

@@ -22,7 +22,7 @@ public final class HistoryCommand implements Action {
         try (Session session = target.connect()) {
             out.table("elections", session.rows("""
             SELECT epoch, date_trunc('second', happened_at) AS happened_at, old_primary, new_primary, reason,
-                fork_lsn, outage_seconds, lost_commits
+                timeline, fork_lsn, outage_seconds, lost_commits
             FROM pgraft_failover_history() ORDER BY epoch""").stream().map(Row::values).toList());
         }
     }

@@ -61,7 +61,7 @@ public record Member(Row row) {
     }
 
     public int id() {
-        return (int) row.number("id");
+        return (int) row.number("node_id");
     }
 
     public String host() {
@@ -70,7 +70,7 @@ public record Member(Row row) {
 
     /** The peer port. */
     public int port() {
-        return (int) row.number("port");
+        return (int) row.number("peer_port");
     }
 
     public boolean votes() {

@@ -25,11 +25,11 @@ public record Members(List<Member> all) {
             (SELECT string_agg(coalesce(o.name, 'n' || o.node_id), ', ' ORDER BY o.node_id) FROM pgraft_members() o
               WHERE o.is_voter AND s.connections -> o.node_id::text = 'false') AS unreached,
             CASE current_setting('pgraft.failover') WHEN 'on' THEN current_setting('pgraft.durability') END durability,
-            coalesce(m.name, 'n' || m.node_id) AS name, m.node_id AS id, m.address, m.port,
+            coalesce(m.name, 'n' || m.node_id) AS name, m.node_id, m.address, m.port AS peer_port,
             CASE WHEN NOT m.is_voter THEN 'learner' WHEN coalesce(l.id, 0) = 0 THEN 'voter'
                 WHEN m.is_leader THEN 'leader' ELSE 'follower' END AS raft_role,
-            coalesce(h.health, 'unknown') AS health, m.current_term AS term, m.applied_index AS applied, r.lag,
-            m.last_contact_ms AS contact_ms, m.version, (SELECT cluster_version FROM pgraft_node_status())
+            coalesce(h.health, 'unknown') AS health, m.current_term AS term, m.applied_index, r.lag AS lag_entries,
+            m.last_contact_ms, m.version, (SELECT cluster_version FROM pgraft_node_status())
         FROM pgraft_members() m CROSS JOIN pgraft_get_leader() AS l(id)
         LEFT JOIN pgraft_log_get_replication_status() r ON r.node_id = m.node_id
         LEFT JOIN pgraft_member_health() h ON h.node_id = m.node_id

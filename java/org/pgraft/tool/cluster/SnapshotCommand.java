@@ -33,7 +33,7 @@ public final class SnapshotCommand {
 
     private static void verify(Session session, Path file, String result, Output out) {
         final Row backup =
-                session.rows("SELECT * FROM pgraft_backup_verify($1)", file).get(0);
+                session.rows("SELECT * FROM pgraft_kv_backup_verify($1)", file).get(0);
         out.say("%s %s: %s keys at revision %s, %s bytes, sha256 %s"
                 .formatted(
                         result,
@@ -68,7 +68,7 @@ public final class SnapshotCommand {
                         session.limit(limit.or(TimeLimit.SNAPSHOT)).text("SELECT pgraft_snapshot()"));
                 final String name = ownName(session);
                 out.say(name + " took a snapshot up to log index " + index);
-                out.field("node", name);
+                out.field("member", name);
                 out.field("index", index);
             }
         }
@@ -116,7 +116,7 @@ public final class SnapshotCommand {
     static final class Save extends WithFile {
         @Override
         void use(Session session, Path file, Output out) {
-            session.rows("SELECT pgraft_backup($1)", file);
+            session.rows("SELECT pgraft_kv_backup($1)", file);
             try {
                 verify(session, file, "saved and verified", out);
             } catch (ToolException e) {

@@ -149,12 +149,12 @@ public final class StatusCommand implements Action {
         } else {
             row.put("role", values.get("raft_role"));
             row.put("state", values.get("health"));
-            copy.accept("lag");
+            copy.accept("lag_entries");
         }
         if (complete) {
-            List.of("id", "port", "raft_role", "health", "term", "applied", "lag", "contact_ms")
+            List.of("node_id", "peer_port", "raft_role", "health", "term", "applied_index", "lag_entries")
                     .forEach(copy);
-            List.of("synchronous", "detail", "hint", "restart", "release", "version", "lag_seconds")
+            List.of("last_contact_ms", "synchronous", "detail", "hint", "restart", "release", "version", "lag_seconds")
                     .forEach(copy);
         }
         return row;

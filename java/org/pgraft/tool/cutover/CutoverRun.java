@@ -78,7 +78,7 @@ final class CutoverRun {
             out.say("following the " + kind + " that is already in progress, with its options");
         }
         follow("prepared");
-        out.field("expected_pause_ms", state.pauseMillis());
+        out.field("expected_pause_seconds", state.pauseMillis() == null ? null : state.pauseMillis() / 1000.0);
     }
 
     /** Asks, unless the cutover has begun. Returns false in a dry run. Without an approval, it {@link #discard}s. */

@@ -52,7 +52,7 @@ public final class DoctorCommand implements Action {
         final List<Finding> problems =
                 findings.stream().filter(finding -> !finding.isNote()).toList();
         final List<String> notes =
-                findings.stream().filter(Finding::isNote).map(Finding::what).toList();
+                findings.stream().filter(Finding::isNote).map(Finding::problem).toList();
         out.field("checked", doctor.checked());
         out.field("findings", problems);
         out.field("notes", notes);
@@ -60,7 +60,7 @@ public final class DoctorCommand implements Action {
             out.say("no problems found on " + String.join(" ", doctor.checked()));
         }
         for (Finding problem : problems) {
-            out.say(problem.what());
+            out.say(problem.problem());
             out.say("  " + problem.hint());
         }
         notes.forEach(note -> out.say("note: " + note));
@@ -114,7 +114,7 @@ public final class DoctorCommand implements Action {
                 ? found
                 : new Finding(
                         found.member(),
-                        found.what(),
+                        found.problem(),
                         found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()),
                         found.code(),
                         found.subjects());

@@ -16,11 +16,11 @@ import org.pgraft.tool.sql.Row;
  * @param code for programs, as in {@code pgraft_doctor()}; can be null
  * @param subjects what the code refers to
  */
-record Finding(String member, String what, String hint, String code, List<String> subjects) {
+record Finding(String member, String problem, String hint, String code, List<String> subjects) {
     static final String SEE_LOG = "See the server log.";
 
-    Finding(String member, String what, String hint) {
-        this(member, what, hint, null, List.of());
+    Finding(String member, String problem, String hint) {
+        this(member, problem, hint, null, List.of());
     }
 
     static Finding on(String member, String problem, String hint) {
@@ -85,6 +85,6 @@ record Finding(String member, String what, String hint, String code, List<String
 
     /** Several servers report the same finding, but at different moments. So numbers such as a progress can differ. */
     List<String> identity() {
-        return Arrays.asList(member, member == null ? what : what.replaceAll(" \\d+\\b", " "), hint);
+        return Arrays.asList(member, member == null ? problem : problem.replaceAll(" \\d+\\b", " "), hint);
     }
 }

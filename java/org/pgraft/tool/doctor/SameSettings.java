@@ -22,7 +22,7 @@ final class SameSettings {
     /** These matter when another server becomes the primary. */
     static final List<String> WITH_FAILOVER = List.of(
             "pgraft.durability",
-            "pgraft.maximum_lag",
+            "pgraft.max_failover_lag",
             "pgraft.standby_timeout",
             "pgraft.fence_reads",
             "shared_preload_libraries",

@@ -69,15 +69,15 @@ final class Inspection {
                     pid.flatMap(running -> node.ask("""
                 SELECT CASE WHEN pgraft_is_leader() THEN 'leader' WHEN state = 'leader' THEN 'no lease'
                         ELSE state END AS state,
-                    current_term AS term, 'n' || nullif(leader_id, 0) AS leader, applied_index AS applied
+                    current_term AS term, 'n' || nullif(leader_id, 0) AS leader, applied_index
                 FROM pgraft_node_status()""")).map(Row::values).orElse(Map.of());
             final Map<String, Object> row = new LinkedHashMap<>();
             row.put("node", node.name());
             row.put("process", pid.isPresent() ? "up" : "down");
             row.put("pid", pid.orElse(null));
             row.put("port", node.port());
-            row.put("raft_port", node.peerPort());
-            List.of("state", "term", "leader", "applied").forEach(column -> row.put(column, own.get(column)));
+            row.put("peer_port", node.peerPort());
+            List.of("state", "term", "leader", "applied_index").forEach(column -> row.put(column, own.get(column)));
             return row;
         }
     }

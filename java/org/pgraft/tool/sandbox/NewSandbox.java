@@ -61,7 +61,7 @@ final class NewSandbox {
     private int port;
 
     @Option(
-            names = "--raft-port",
+            names = "--peer-port",
             paramLabel = "PORT",
             defaultValue = "7001",
             description = "The same for the peer ports. Default: 7001.")

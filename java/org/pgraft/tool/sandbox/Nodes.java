@@ -97,7 +97,7 @@ final class Nodes {
                 return port;
             }
         }
-        throw ToolException.failed("there is no free port from " + first, "Use a lower --port or --raft-port.");
+        throw ToolException.failed("there is no free port from " + first, "Use a lower --port or --peer-port.");
     }
 
     /** Otherwise the lines for all roles would take precedence over the access rules of the cluster. */

@@ -3,7 +3,7 @@ package org.pgraft.tool.sql;
 import java.util.Map;
 import java.util.Objects;
 
-/** A row of a result, by the names of its columns. Values are Boolean, Long, Double, String or null. */
+/** A row of a result, by the names of its columns. Values are Boolean, Long, Double, Timestamp, String or null. */
 public record Row(Map<String, Object> values) {
     /** Returns null for NULL. */
     public String text(String column) {

@@ -19,6 +19,7 @@ import java.util.stream.IntStream;
 import org.pgraft.shared.postgres.SessionSettings;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.Timestamp;
 import org.pgraft.tool.cli.ToolException;
 
 /**
@@ -345,6 +346,7 @@ public final class Session implements AutoCloseable {
             case 16 -> text.equals("t");
             case 20, 21, 23 -> Long.valueOf(text);
             case 700, 701, 1700 -> Double.valueOf(text);
+            case 1184 -> new Timestamp(text);
             default -> text;
         };
     }

@@ -54,7 +54,7 @@ record SurvivingNode(
         if (!settings.failover().enabled()) {
             throw new PgraftException(Errors.wrongState(
                     "this cluster has no failover",
-                    "Save its keys with pgraft_rescue(), and restore them into a new cluster."));
+                    "Save its keys with pgraft_kv_rescue(), and restore them into a new cluster."));
         }
         copyCurrent(directory);
         if (describesServer(directory)) {

@@ -105,15 +105,15 @@ final class EngineMetrics extends Collector {
         addGauge(metrics, "pgraft_term", "Current Raft term.", status.term());
         addGauge(metrics, "pgraft_leader_id", "Id of the leader known to this node; 0 if none.", status.leaderId());
         addGauge(metrics, "pgraft_is_leader", "1 if this node holds the leader lease.", lease > 0 ? 1 : 0);
-        addGauge(metrics, "pgraft_lease_remaining_seconds", "Remaining time of the leader lease.", lease);
+        addGauge(metrics, "pgraft_leader_lease_remaining_seconds", "Remaining time of the leader lease.", lease);
         addCounter(
                 metrics,
-                "pgraft_elections",
+                "pgraft_leader_elections_won",
                 "Elections won since the worker started.",
                 status.counters().elections());
         addCounter(
                 metrics,
-                "pgraft_lease_rounds",
+                "pgraft_leader_lease_renewals",
                 "Rounds in which the leader renewed its lease since the worker started.",
                 status.counters().leaseRounds());
     }
@@ -177,7 +177,7 @@ final class EngineMetrics extends Collector {
         addGauge(metrics, "pgraft_store_keys", "Keys in the store.", ifOpen(store, store.keys()));
         addGauge(
                 metrics,
-                "pgraft_store_live_bytes",
+                "pgraft_store_used_bytes",
                 "Part of the quota used by current keys.",
                 ifOpen(store, store.usedBytes()));
         addGauge(metrics, "pgraft_store_size_bytes", "Size of the store file.", ifOpen(store, store.fileBytes()));
@@ -190,7 +190,7 @@ final class EngineMetrics extends Collector {
 
     /** The other members, as the leader sees them. */
     private static void addMembers(List<MetricFamilySamples> metrics, EngineStatus status) {
-        final List<String> labels = List.of("node");
+        final List<String> labels = List.of("node_id");
         final GaugeMetricFamily lag = new GaugeMetricFamily(
                 "pgraft_peer_lag_entries", "Log entries that the member has not received.", labels);
         final GaugeMetricFamily contact = new GaugeMetricFamily(
@@ -239,8 +239,8 @@ final class EngineMetrics extends Collector {
         Stream.of(sites, used).filter(family -> !family.samples.isEmpty()).forEach(metrics::add);
         addGauge(
                 metrics,
-                "pgraft_primary_epoch",
-                "Epoch of the current primary, which is also its timeline.",
+                "pgraft_primary_timeline",
+                "Timeline of the current primary; it increases with each election.",
                 server.epoch());
         addGauge(
                 metrics,

@@ -116,7 +116,7 @@ public record Health(
     /** Details for people. Load balancers use the HTTP status only. */
     String toJson() {
         final Map<String, Object> fields = new LinkedHashMap<>();
-        fields.put("node", node);
+        fields.put("node_id", node);
         if (server.isPresent()) {
             final Server known = server.get();
             fields.put("role", known.role().name().toLowerCase(Locale.ROOT));

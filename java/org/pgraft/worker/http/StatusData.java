@@ -56,7 +56,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         final FailoverOverview failover = enabled ? overview() : FailoverOverview.UNKNOWN;
         final Optional<Now> now = failover.now();
         final Map<String, Object> page = new LinkedHashMap<>();
-        page.put("cluster", status.clusterId());
+        page.put("cluster_id", status.clusterId());
         page.put("cluster_version", status.store().isOpen() ? status.store().clusterVersion() : null);
         page.put("member", name(status, status.nodeId()));
         page.put("time", time(System.currentTimeMillis()));
@@ -67,7 +67,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         page.put("serving", now.map(Now::serving).orElse(null));
         final Optional<Obstacle> obstacle =
                 Optional.of(now.map(Now::obstacle).orElse(failover.unknown())).filter(found -> !found.isNone());
-        page.put("obstacle", obstacle.map(Obstacle::cause).orElse(null));
+        page.put("detail", obstacle.map(Obstacle::cause).orElse(null));
         page.put("hint", obstacle.map(Obstacle::hint).orElse(null));
         page.put(
                 "timeline",

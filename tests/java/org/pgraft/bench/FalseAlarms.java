@@ -120,7 +120,7 @@ final class FalseAlarms {
         for (TestNode node : cluster.nodes()) {
             transfers.addAll(Await.value(
                     node + " shows its events",
-                    () -> node.rows("SELECT detail FROM pgraft.events WHERE kind = 'lease_released'"),
+                    () -> node.rows("SELECT detail FROM pgraft.events WHERE kind = 'leader_lease_released'"),
                     found -> true));
         }
         return LongStream.range(first, current)

@@ -150,7 +150,7 @@ final class UpgradePauses {
         awaitCommit(cluster);
         return new Pause(
                 Double.parseDouble(shell(pooler, LONGEST_GAP)),
-                Double.parseDouble(Tool.jq(".expected_pause_ms / 1000", result)));
+                Double.parseDouble(Tool.jq(".expected_pause_seconds", result)));
     }
 
     private static void awaitCommit(FailoverCluster cluster) throws Exception {

@@ -66,7 +66,7 @@ final class StatusSampler implements AutoCloseable {
     private void read(TestNode node, Session session) throws SQLException {
         long readAt = NodeClock.trueNanos();
         for (List<String> row :
-                session.rows("SELECT node_id, term, from_ns, until_ns, ended FROM pgraft_lease_history()")) {
+                session.rows("SELECT node_id, term, from_ns, until_ns, ended FROM pgraft_leader_lease_history()")) {
             LeaseInterval lease = new LeaseInterval(
                     Integer.parseInt(row.get(0)),
                     Long.parseLong(row.get(1)),

@@ -67,7 +67,7 @@ final class Watcher implements Runnable {
     private void read(Session session) throws SQLException {
         long last = position;
         for (List<String> row : session.rows(
-                "SELECT revision, event, key, value FROM pgraft_kv_watch(?, ?, 1000)", prefix, position + 1)) {
+                "SELECT revision, event, key, value FROM pgraft_kv_watch(?, ?, '1 s')", prefix, position + 1)) {
             last = Long.parseLong(row.get(0));
             if (!row.get(1).equals("progress")) {
                 changes.add(new Change(last, row.get(2), row.get(3)));

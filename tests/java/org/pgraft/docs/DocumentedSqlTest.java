@@ -182,17 +182,34 @@ final class DocumentedSqlTest {
                 .flatMap(page -> page.lines().stream())
                 .filter(line -> line.startsWith("|"))
                 .collect(Collectors.joining("\n"));
-        // The pgraft_queue functions are internal functions of locks and elections.
-        Set<String> names = column(
-                "SELECT proname FROM pg_proc WHERE proname LIKE 'pgraft%' AND proname NOT LIKE 'pgraft\\_queue\\_%'"
-                        + " UNION SELECT name FROM pg_settings WHERE name LIKE 'pgraft.%' UNION SELECT relname FROM"
-                        + " pg_class WHERE relnamespace = 'pgraft'::regnamespace AND relkind = 'v'");
+        Set<String> names = column("SELECT proname FROM pg_proc WHERE proname LIKE 'pgraft%'"
+                + " UNION SELECT name FROM pg_settings WHERE name LIKE 'pgraft.%' UNION SELECT relname FROM"
+                + " pg_class WHERE relnamespace = 'pgraft'::regnamespace AND relkind = 'v'");
         assertEquals(
                 List.of(),
                 names.stream()
                         .filter(name -> !rows.matches("(?s).*[`(]" + Pattern.quote(name) + "[`(].*"))
                         .sorted()
                         .toList());
+    }
+
+    @Test
+    void when_the_catalog_is_compared_with_the_stable_list_then_they_agree() throws Exception {
+        StableList.compare(
+                Set.of("function", "internal", "setting", "view"),
+                column(Files.readString(Path.of("tests/stable/catalog.sql"))));
+    }
+
+    @Test
+    void when_a_function_is_internal_then_its_comment_and_the_reference_say_so() throws Exception {
+        String page = Files.readString(Path.of("docs/reference/sql.md"));
+        assertEquals(
+                column("SELECT proname FROM pg_proc WHERE starts_with(obj_description(oid, 'pg_proc'), 'internal: ')"),
+                Pattern.compile("`(pgraft_\\w+)`")
+                        .matcher(page.substring(page.indexOf("## Internal functions")))
+                        .results()
+                        .map(name -> name.group(1))
+                        .collect(Collectors.toSet()));
     }
 
     /** Some defaults are described instead, because they depend on the server. */

@@ -34,18 +34,18 @@ class PauseWatchTest {
         pauses.roundStarted(1000 * MS);
         pauses.roundEnded(1010 * MS);
         pauses.roundStarted(1110 * MS + 30 * MS);
-        assertEquals(1, figure("pgraft_round_delay_seconds_count"));
-        assertEquals(0.03, figure("pgraft_round_delay_seconds_sum"), 1e-9);
+        assertEquals(1, figure("pgraft_worker_pause_seconds_count"));
+        assertEquals(0.03, figure("pgraft_worker_pause_seconds_sum"), 1e-9);
     }
 
     @Test
     void when_a_round_is_interrupted_then_its_whole_duration_is_recorded() {
         pauses.roundStarted(1000 * MS);
         pauses.roundEnded(1090 * MS);
-        assertEquals(0, figure("pgraft_round_delay_seconds_count"), "a round may take this long");
+        assertEquals(0, figure("pgraft_worker_pause_seconds_count"), "a round may take this long");
         pauses.roundStarted(1100 * MS);
         pauses.roundEnded(1400 * MS);
-        assertEquals(0.3, figure("pgraft_round_delay_seconds_sum"), 1e-9);
+        assertEquals(0.3, figure("pgraft_worker_pause_seconds_sum"), 1e-9);
     }
 
     @Test
@@ -61,7 +61,7 @@ class PauseWatchTest {
         pauses.roundStarted(1000 * MS);
         pauses.roundEnded(1001 * MS);
         pauses.roundStarted(1050 * MS);
-        assertEquals(0, figure("pgraft_round_delay_seconds_count"));
+        assertEquals(0, figure("pgraft_worker_pause_seconds_count"));
     }
 
     @Test

@@ -41,15 +41,16 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
         pass(LEASE);
         assertEquals(
                 List.of(
-                        "LEASE_ACQUIRED in term 7",
-                        "LEASE_LOST in term 7: it expired, because a majority of the voters did not renew it in time"),
+                        "LEADER_LEASE_ACQUIRED in term 7",
+                        "LEADER_LEASE_LOST in term 7: it expired, because a majority of the voters did not renew it"
+                                + " in time"),
                 events);
 
         quorum.terms.put(2, 7L);
         pass(INTERVAL);
         lease.lost();
         assertEquals(
-                List.of("LEASE_ACQUIRED in term 7", "LEASE_LOST in term 7: this node is no longer the leader"),
+                List.of("LEADER_LEASE_ACQUIRED in term 7", "LEADER_LEASE_LOST in term 7: this node is no longer the leader"),
                 events.subList(2, events.size()));
     }
 
@@ -61,7 +62,7 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
 
         publisher.late = false;
         pass(INTERVAL);
-        assertEquals(List.of("LEASE_ACQUIRED in term 7"), events);
+        assertEquals(List.of("LEADER_LEASE_ACQUIRED in term 7"), events);
     }
 
     @Test
@@ -124,7 +125,7 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
         pass(INTERVAL);
 
         assertEquals(List.of(LeasePublisher.CLEARED), publisher.cleared);
-        assertEquals(List.of("LEASE_LOST in term 7: the clock jumped"), events.subList(1, events.size()));
+        assertEquals(List.of("LEADER_LEASE_LOST in term 7: the clock jumped"), events.subList(1, events.size()));
     }
 
     @Test
@@ -206,7 +207,7 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
 
         assertEquals(List.of("acquire 7", "release 7"), quorum.log);
         assertEquals(List.of(LeasePublisher.RELEASED), publisher.cleared);
-        assertEquals(List.of("LEASE_ACQUIRED in term 7", "LEASE_RELEASED in term 7"), events);
+        assertEquals(List.of("LEADER_LEASE_ACQUIRED in term 7", "LEADER_LEASE_RELEASED in term 7"), events);
         assertEquals(0, lease.heldTerm(now));
     }
 

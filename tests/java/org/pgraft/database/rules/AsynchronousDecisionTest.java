@@ -22,7 +22,7 @@ final class AsynchronousDecisionTest extends PrimaryDecisionFixture {
         written = new WalEnd(2, 551);
         assertEquals(false, decide());
         assertEquals(
-                "waiting for n1; the others may lack more than pgraft.maximum_lag",
+                "waiting for n1; the others may lack more than pgraft.max_failover_lag",
                 NoPrimary.explain(decision, state, cluster(), node -> "n" + node)
                         .cause());
 

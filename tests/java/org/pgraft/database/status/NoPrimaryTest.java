@@ -162,7 +162,7 @@ final class NoPrimaryTest {
         servers.recordQuorum(new CommitQuorum(Set.of(1), 0));
         servers.state = servers.state.withLossMax(50);
         assertEquals(
-                "waiting for n1; the others may lack more than pgraft.maximum_lag",
+                "waiting for n1; the others may lack more than pgraft.max_failover_lag",
                 obstacle().cause());
         follow(obstacle().hint());
     }

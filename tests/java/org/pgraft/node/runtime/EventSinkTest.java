@@ -37,14 +37,14 @@ final class EventSinkTest extends EngineFixture {
                 engines.get(1).events("LEADER_CHANGED").subList(0, 1));
 
         first.stop();
-        assertEquals(List.of("in term 1"), first.events("LEASE_RELEASED"));
+        assertEquals(List.of("in term 1"), first.events("LEADER_LEASE_RELEASED"));
         // On a busy machine, the node can lose its lease and acquire it again.
-        final int leases = first.events("LEASE_LOST").size() + 1;
-        assertEquals(Collections.nCopies(leases, "in term 1"), first.events("LEASE_ACQUIRED"));
+        final int leases = first.events("LEADER_LEASE_LOST").size() + 1;
+        assertEquals(Collections.nCopies(leases, "in term 1"), first.events("LEADER_LEASE_ACQUIRED"));
         first.start();
         TestEngine.await(
                 "the first node to be the leader again",
-                () -> first.events("LEASE_ACQUIRED").size() > leases);
+                () -> first.events("LEADER_LEASE_ACQUIRED").size() > leases);
         assertEquals(1, first.events("MEMBER_ADDED").size());
         assertEquals(1, first.events("MEMBER_REMOVED").size());
         assertEquals(1, first.events("SNAPSHOT_TAKEN").size());

@@ -273,7 +273,7 @@ final class TlsTest extends ClusterTest {
                 "logged once, although peer port and metrics use the same files");
         assertEquals(
                 "[\"n1: " + reason.replace("\"", "\\\"") + "\"]",
-                Tool.jq("[.findings[].what]", tool.run("doctor", "--json").text()));
+                Tool.jq("[.findings[].problem]", tool.run("doctor", "--json").text()));
         assertTrue(metrics(node, port).contains("\npgraft_settings_refused 1.0\n"));
 
         node.write(node.data() + "/node.key", Files.readString(renewed.key()));

@@ -92,7 +92,7 @@ final class DurabilityTest extends ClusterTest {
 
     private FailoverCluster asynchronousCluster() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(
-                FailoverCluster.Data.SAME, Map.of("pgraft.durability", "async", "pgraft.maximum_lag", "1MB"));
+                FailoverCluster.Data.SAME, Map.of("pgraft.durability", "async", "pgraft.max_failover_lag", "1MB"));
         closeAfterTest(cluster.cluster());
         cluster.startAll();
         cluster.primary().rows("CREATE EXTENSION pgraft");
@@ -124,7 +124,7 @@ final class DurabilityTest extends ClusterTest {
         cluster.awaitReplay();
     }
 
-    /** Kills the primary while the standbys lack more than pgraft.maximum_lag, and waits until the status says so. */
+    /** Kills the primary while the standbys lack more than pgraft.max_failover_lag, and awaits that status. */
     private static void killFarAhead(FailoverCluster cluster, TestNode primary, TestNode standby) throws Exception {
         PausedReceivers receivers = PausedReceivers.of(cluster);
         primary.rows("INSERT INTO item VALUES (1)");
@@ -137,7 +137,7 @@ final class DurabilityTest extends ClusterTest {
         cluster.kill(primary);
         receivers.end();
         String reason =
-                "no primary: waiting for " + primary.name() + "; the others may lack more than pgraft.maximum_lag";
+                "no primary: waiting for " + primary.name() + "; the others may lack more than pgraft.max_failover_lag";
         Await.value(
                 "no standby takes over",
                 () -> standby.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", standby.name()),

@@ -77,7 +77,7 @@ final class HostileRoleTest extends ClusterTest {
     @Test
     void when_an_operator_uses_the_tool_then_it_works(@TempDir Path directory) throws Exception {
         Tool tool = Tool.through(cluster.primary());
-        assertEquals("[1,2,3]", tool.json(".members | map(.id)", "status"));
+        assertEquals("[1,2,3]", tool.json(".members | map(.node_id)", "status"));
         assertFalse(tool.text("history").contains("\u001b"));
         assertEquals("true", tool.json(".changed", "pause"));
         assertEquals("true", tool.json(".changed", "resume"));

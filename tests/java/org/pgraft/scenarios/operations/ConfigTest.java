@@ -328,7 +328,7 @@ final class ConfigTest extends ConfigFixture {
     void when_a_backup_is_restored_then_the_new_cluster_has_the_configuration() throws Exception {
         long version = primary.number(SET, "work_mem", "11MB");
         String file = primary.host().directory() + "/config.backup";
-        primary.rows("SELECT pgraft_backup(?)", file);
+        primary.rows("SELECT pgraft_kv_backup(?)", file);
         TestCluster other = closeAfterTest(TestCluster.prepared(1, Map.of("pgraft.cluster_id", "restored")));
         TestNode node = other.node(1);
         node.unset("pgraft.initial_cluster");

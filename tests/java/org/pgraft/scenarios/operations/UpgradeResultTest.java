@@ -121,7 +121,7 @@ final class UpgradeResultTest extends UpgradeFixture {
         assertContains(Tool.through(standby).run("doctor").text(), "by_trigram", "by_word");
         try (Session places = cluster.primary().connectTo("places")) {
             String hint = Tool.jq(
-                    ".findings[] | select(.what | contains(\"rebuild\")) | .hint",
+                    ".findings[] | select(.problem | contains(\"rebuild\")) | .hint",
                     tool.run("doctor", "--json").text());
             for (String statement : hint.substring(hint.indexOf("REINDEX")).split("; ", -1)) {
                 places.run(statement);

@@ -35,7 +35,7 @@ final class StandbyTest extends ClusterTest {
         List<String> calls = List.of(
                 "SELECT token FROM pgraft_lock('job', ttl => '10 minutes') /* waits */",
                 "SELECT token FROM pgraft_campaign('office', 'standby', ttl => '10 minutes') /* waits */",
-                "SELECT revision FROM pgraft_kv_watch('watched', 0, 3600000) /* waits */");
+                "SELECT revision FROM pgraft_kv_watch('watched', 0, '3600 s') /* waits */");
         try (Session owner = primary.connect();
                 Session reader = standby.connect()) {
             owner.run("CREATE TABLE removed AS SELECT generate_series(1, 1000) AS id");

@@ -43,7 +43,7 @@ final class BackupTest extends ClusterTest {
             cluster.node(1 + i % 3).put("key/" + i % 40, "value " + i);
         }
         cluster.leader().put("last", "acknowledged before the backup began");
-        follower.rows("SELECT * FROM pgraft_backup(?)", file);
+        follower.rows("SELECT * FROM pgraft_kv_backup(?)", file);
         List<List<String>> kept = cluster.leader().rows(ALL_KEYS);
         cluster.leader().put("last", "changed after the backup");
         assertEquals(
@@ -57,8 +57,8 @@ final class BackupTest extends ClusterTest {
         for (TestNode node : cluster.nodes()) {
             resetNode(node);
         }
-        assertEquals(kept.size(), follower.number("SELECT keys FROM pgraft_backup_verify(?)", file));
-        long revision = follower.number("SELECT revision FROM pgraft_backup_verify(?)", file);
+        assertEquals(kept.size(), follower.number("SELECT keys FROM pgraft_kv_backup_verify(?)", file));
+        long revision = follower.number("SELECT revision FROM pgraft_kv_backup_verify(?)", file);
         restore(follower, file);
         Await.until(follower + " has the lease", follower::leads);
         assertEquals(kept, follower.rows(ALL_KEYS));
@@ -90,7 +90,7 @@ final class BackupTest extends ClusterTest {
         try (Session session = node.connect()) {
             session.run("SET pgraft.command_timeout = '60s'");
             session.rows("SELECT pgraft_kv_put('large/' || i, repeat(i::text, 300000)) FROM generate_series(1, 30) i");
-            session.rows("SELECT * FROM pgraft_backup(?)", file);
+            session.rows("SELECT * FROM pgraft_kv_backup(?)", file);
         }
         List<List<String>> kept = node.rows("SELECT key, mod_revision, version FROM pgraft_kv_list() ORDER BY key");
 
@@ -154,7 +154,7 @@ final class BackupTest extends ClusterTest {
         try (Session session = isolated.connect()) {
             assertEquals(
                     "PGR01",
-                    session.failure("SELECT pgraft_backup('" + file + "')").getSQLState());
+                    session.failure("SELECT pgraft_kv_backup('" + file + "')").getSQLState());
             assertEquals(
                     "",
                     isolated.host()
@@ -162,22 +162,22 @@ final class BackupTest extends ClusterTest {
                             .orFail("ls")
                             .text()
                             .strip());
-            assertEquals("1", session.text("SELECT keys FROM pgraft_backup(?, 'local')", file));
+            assertEquals("1", session.text("SELECT keys FROM pgraft_kv_backup(?, 'local')", file));
             try (Statement statement = session.connection().createStatement()) {
                 statement.execute("SET statement_timeout = '1s'");
-                assertThrows(SQLException.class, () -> statement.execute("SELECT pgraft_backup('" + file + ".late')"));
+                assertThrows(SQLException.class, () -> statement.execute("SELECT pgraft_kv_backup('" + file + ".late')"));
                 assertEquals("08007", statement.getWarnings().getSQLState(), "the file may still be written");
             }
         }
         cluster.heal();
         TestCluster.awaitLocal(isolated, "key", "changed without it");
         String caughtUp = isolated.host().directory() + "/caught-up";
-        String before = isolated.text("SELECT revision FROM pgraft_backup_verify(?)", file);
-        assertEquals(Long.parseLong(before) + 1, isolated.number("SELECT revision FROM pgraft_backup(?)", caughtUp));
+        String before = isolated.text("SELECT revision FROM pgraft_kv_backup_verify(?)", file);
+        assertEquals(Long.parseLong(before) + 1, isolated.number("SELECT revision FROM pgraft_kv_backup(?)", caughtUp));
         try (Session session = isolated.connect()) {
             assertEquals(
                     "55000",
-                    session.failure("SELECT pgraft_rescue('" + file + ".rescue')")
+                    session.failure("SELECT pgraft_kv_rescue('" + file + ".rescue')")
                             .getSQLState());
         }
     }
@@ -190,8 +190,8 @@ final class BackupTest extends ClusterTest {
             for (TestNode node : cluster.nodes()) {
                 String backup = node.host().directory() + "/backup";
                 assertEquals(
-                        node.rows("SELECT * FROM pgraft_backup(?)", backup),
-                        node.rows("SELECT * FROM pgraft_backup_verify(?)", backup));
+                        node.rows("SELECT * FROM pgraft_kv_backup(?)", backup),
+                        node.rows("SELECT * FROM pgraft_kv_backup_verify(?)", backup));
             }
             // a follower can lack the last acknowledged writes
             for (TestNode lost : cluster.others(cluster.leader())) {
@@ -248,7 +248,7 @@ final class BackupTest extends ClusterTest {
         survivor.awaitState("WAITING");
         String file = survivor.host().directory() + "/waiting";
         assertEquals(running, rescue(survivor, file));
-        assertEquals(running.get(1), survivor.text("SELECT index FROM pgraft_backup_verify(?)", file));
+        assertEquals(running.get(1), survivor.text("SELECT index FROM pgraft_kv_backup_verify(?)", file));
 
         survivor.unset("pgraft.election_timeout");
         resetNode(survivor);
@@ -307,7 +307,7 @@ final class BackupTest extends ClusterTest {
     private static List<String> rescue(TestNode node, String file) throws Exception {
         try (Session session = node.connect()) {
             session.run("SET pgraft.command_timeout = '60s'");
-            return session.rows("SELECT term, index, keys, log_tail FROM pgraft_rescue(?)", file)
+            return session.rows("SELECT term, index, keys, log_tail FROM pgraft_kv_rescue(?)", file)
                     .get(0);
         }
     }

@@ -239,7 +239,7 @@ final class CorruptionTest extends ClusterTest {
                 node, "SELECT key FROM pgraft_kv_list('order/', NULL, NULL, 0, 'local')", "s|order/2|order/4|g");
         assertWrongOrderDetected(
                 node,
-                "SELECT key FROM pgraft_kv_watch('order/', 97, 0)",
+                "SELECT key FROM pgraft_kv_watch('order/', 97, '0')",
                 "s|" + position + "\\x02|" + position + "\\x00|g");
     }
 

@@ -159,8 +159,8 @@ final class ErrorCodesTest extends ClusterTest {
                                         CASE t WHEN 'text'::regtype
                                                  THEN quote_literal(CASE p.proargnames[n]
                                                                       WHEN 'consistency' THEN 'local'
-                                                                      WHEN 'rights' THEN 'read'
-                                                                      WHEN 'right' THEN 'read'
+                                                                      WHEN 'privileges' THEN 'read'
+                                                                      WHEN 'privilege' THEN 'read'
                                                                       ELSE '/a' END) || '::text'
                                                WHEN 'bytea'::regtype THEN quote_literal('a') || '::bytea'
                                                WHEN 'jsonb'::regtype

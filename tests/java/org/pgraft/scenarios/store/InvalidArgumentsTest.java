@@ -151,6 +151,8 @@ final class InvalidArgumentsTest extends ClusterTest {
             List<String> values = VALUES.get(type);
             assertTrue(values != null, () -> "no values for the type " + type + " of " + name);
             choices.add(values.stream()
+                    // A watch would really wait that long.
+                    .filter(value -> !(name.endsWith("pgraft_kv_watch") && value.equals("'1 hour'")))
                     .map(value -> mode + "(" + value + ")::" + typeName(type))
                     .toList());
         }

@@ -31,7 +31,7 @@ final class KeyGrantTest extends ClusterTest {
                 node.rows("CREATE ROLE app");
                 node.rows("GRANT EXECUTE ON FUNCTION pgraft_kv_get(text, text), pgraft_kv_list(text, bigint, text,"
                         + " bigint, text), pgraft_kv_put_revision(text, text), pgraft_kv_revision(text),"
-                        + " pgraft_kv_watch(text, bigint, integer, integer) TO app");
+                        + " pgraft_kv_watch(text, bigint, interval, integer) TO app");
                 Session session = node.connect();
                 session.run("SET ROLE app");
                 app.add(session);
@@ -113,7 +113,7 @@ final class KeyGrantTest extends ClusterTest {
     /** A waiting watch fails when another node revokes the right to read. */
     private static void assertWatchFails(TestNode node, Session app, TestNode other) throws Exception {
         CompletableFuture<SQLException> ended =
-                CompletableFuture.supplyAsync(() -> app.failure("SELECT * FROM pgraft_kv_watch('app/', 0, 600000)"));
+                CompletableFuture.supplyAsync(() -> app.failure("SELECT * FROM pgraft_kv_watch('app/', 0, '600 s')"));
         Await.until(
                 "the watch waits",
                 () -> node.number("SELECT count(*) FROM pg_stat_activity WHERE query LIKE '%kv_watch%' AND"

@@ -94,6 +94,6 @@ final class StoreQuotaTest extends ClusterTest {
     /** Value of the alert rule PgraftStoreNearlyFull. */
     private static double usedShare(TestNode node, int port) throws Exception {
         Map<String, Double> page = MetricsTest.read("http://" + node.host().address() + ":" + port + "/metrics");
-        return page.get("pgraft_store_live_bytes") / page.get("pgraft_store_quota_bytes");
+        return page.get("pgraft_store_used_bytes") / page.get("pgraft_store_quota_bytes");
     }
 }

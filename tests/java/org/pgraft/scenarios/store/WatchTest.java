@@ -101,7 +101,7 @@ final class WatchTest extends ClusterTest {
         long from = start;
         while (!(stopped.get() && seen.contains(Integer.toString(WRITES - 1)))) {
             try (Session session = node.connect()) {
-                for (List<String> row : session.rows("SELECT * FROM pgraft_kv_watch('count', ?, 2000)", from)) {
+                for (List<String> row : session.rows("SELECT * FROM pgraft_kv_watch('count', ?, '2 s')", from)) {
                     if (!row.get(1).equals("progress")) {
                         seen.add(row.get(3));
                     }
@@ -124,7 +124,8 @@ final class WatchTest extends ClusterTest {
 
     private static List<List<String>> watch(TestNode node, String prefix, long from, int timeout) {
         try (Session session = node.connect()) {
-            List<List<String>> rows = session.rows("SELECT * FROM pgraft_kv_watch(?, ?, ?)", prefix, from, timeout);
+            List<List<String>> rows =
+                    session.rows("SELECT * FROM pgraft_kv_watch(?, ?, ?::interval)", prefix, from, timeout + " ms");
             assertTrue(rows.size() > 0);
             return rows;
         } catch (SQLException e) {

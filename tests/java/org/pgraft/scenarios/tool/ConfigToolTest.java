@@ -72,6 +72,9 @@ final class ConfigToolTest extends ClusterTest {
         assertContains(edit(otherChange + "; sed -i s/8MB/9MB/").text(), "has version 6, not 5", "Your text is kept");
         assertContains(tool.text("config", "revert", "1"), "+ work_mem = '7MB'", "stored version 7");
         assertContains(tool.text("config", "history"), "version 6, ", "by postgres\n  - jit = 'off'");
+        assertEquals(
+                "config history number",
+                tool.json(".command + \" \" + (.history[0].changed_at | fromdate | type)", "config", "history"));
 
         assertContains(
                 tool.text("config", "set", "max_files_per_process=900"),

@@ -25,19 +25,19 @@ final class RemoteToolTest extends ClusterTest {
         Tool tool = Tool.through(cluster.follower());
         first.put("key", "value");
 
-        assertEquals("[1,2,3]", tool.json(".members | map(.id)", "status"));
+        assertEquals("[1,2,3]", tool.json(".members | map(.node_id)", "status"));
         Await.until(
                 "all members are healthy",
-                () -> tool.json(".members | all(.state == \"healthy\" and .lag == 0)", "status")
+                () -> tool.json(".members | all(.state == \"healthy\" and .lag_entries == 0)", "status")
                         .equals("true"));
         assertEquals(
                 Integer.toString(cluster.agreedLeader()),
-                tool.json(".members[] | select(.role == \"leader\") | .id", "status"));
+                tool.json(".members[] | select(.role == \"leader\") | .node_id", "status"));
         assertEquals(
                 first.host().address() + ":" + first.host().raftPort(),
-                tool.json(".members[0] | \"\\(.address):\\(.port)\"", "status"));
+                tool.json(".members[0] | \"\\(.address):\\(.peer_port)\"", "status"));
         assertTrue(
-                tool.text("status").lines().findFirst().orElse("").matches("NAME +ADDRESS +ROLE +STATE +LAG"),
+                tool.text("status").lines().findFirst().orElse("").matches("NAME +ADDRESS +ROLE +STATE +LAG_ENTRIES"),
                 tool.text("status"));
 
         TestNode fourth = cluster.addWaitingNode(Map.of("pgraft.cluster_id", first.text("SHOW pgraft.cluster_id")));
@@ -56,7 +56,7 @@ final class RemoteToolTest extends ClusterTest {
         assertTrue(tool.text("remove", "n4").matches("removed n4; .*pgraft leave.*"));
         Await.until(
                 "the node is no longer listed",
-                () -> tool.json(".members | map(.id)", "status").equals("[1,2,3]"));
+                () -> tool.json(".members | map(.node_id)", "status").equals("[1,2,3]"));
         cluster.leader();
         assertTrue(tool.text("remove", "n4").startsWith("n4 is not a member"), "it can be repeated");
 

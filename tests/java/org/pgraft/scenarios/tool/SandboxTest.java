@@ -60,7 +60,7 @@ final class SandboxTest {
                 "--dir=" + parent.resolve("cluster"),
                 "--pg-config=" + BINDIR + "/pg_config",
                 "--port=" + Ports.take(),
-                "--raft-port=" + Ports.take());
+                "--peer-port=" + Ports.take());
     }
 
     private String text(String... arguments) {
@@ -240,7 +240,7 @@ final class SandboxTest {
                 "unknown values are null");
         assertTrue(
                 Tool.jq(
-                                "[.findings[].what] | contains([\"n2: the server is not running\"])",
+                                "[.findings[].problem] | contains([\"n2: the server is not running\"])",
                                 run("doctor", "--json").text())
                         .equals("true"),
                 "findings as JSON");

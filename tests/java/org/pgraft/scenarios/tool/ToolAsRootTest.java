@@ -123,7 +123,7 @@ final class ToolAsRootTest {
     @Test
     @Tag("long")
     void when_postgres_names_a_library_as_the_key_of_the_members_then_root_refuses_it() throws Exception {
-        shell("pgraft sandbox init --dir real --nodes 1 --failover --port " + Ports.take() + " --raft-port "
+        shell("pgraft sandbox init --dir real --nodes 1 --failover --port " + Ports.take() + " --peer-port "
                 + Ports.take() + " --pg-config " + Build.plain().binaries()
                 + "/pg_config --set pgraft.replication_options=sslkey=/planted.so:key");
         try {

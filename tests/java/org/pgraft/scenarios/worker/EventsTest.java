@@ -42,30 +42,31 @@ final class EventsTest extends ClusterTest {
         }
         assertTrue(before.truth("SELECT pgraft_transfer_leadership(?)", after.number()));
         Await.until(after + " leads", after::leads);
-        long term = after.number("SELECT max(term) FROM pgraft_lease_history()");
+        long term = after.number("SELECT max(term) FROM pgraft_leader_lease_history()");
 
         for (CompletableFuture<List<String>> node : received) {
             List<String> details = node.get();
             assertEquals(after.name() + " leads in term " + term, details.get(details.size() - 1));
         }
         assertEquals(
-                List.of(List.of("lease_released", last(before, "lease_acquired"))),
+                List.of(List.of("leader_lease_released", last(before, "leader_lease_acquired"))),
                 before.rows(
-                        "SELECT kind, detail FROM pgraft.events WHERE kind LIKE 'lease%' ORDER BY id DESC LIMIT 1"));
-        Await.until("an event reports the lease", () -> ("in term " + term).equals(last(after, "lease_acquired")));
+                        "SELECT kind, detail FROM pgraft.events WHERE kind LIKE 'leader_lease%'"
+                                + " ORDER BY id DESC LIMIT 1"));
+        Await.until("an event reports the lease", () -> ("in term " + term).equals(last(after, "leader_lease_acquired")));
 
         // A worker that crashes does not release its lease.
         after.signal(after.worker(), "ABRT");
-        Await.until("the lost lease is reported", () -> "the worker stopped".equals(last(after, "lease_lost")));
-        Await.until("the crash is reported", () -> last(after, "worker_died") != null);
-        assertEquals("a library of the worker aborted", last(after, "worker_died"));
+        Await.until("the lost lease is reported", () -> "the worker stopped".equals(last(after, "leader_lease_lost")));
+        Await.until("the crash is reported", () -> last(after, "worker_crashed") != null);
+        assertEquals("a library of the worker aborted", last(after, "worker_crashed"));
         for (TestNode node : cluster.nodes()) {
             // the next leader may just have acquired its lease
             Await.until(
                     node + ": the events match the lease history",
-                    () -> node.number("SELECT count(*) FROM pgraft_lease_history() l FULL JOIN pgraft.events e"
-                                    + " ON e.kind = 'lease_acquired' AND e.detail = 'in term ' || l.term"
-                                    + " WHERE (e.kind = 'lease_acquired' OR e.kind IS NULL)"
+                    () -> node.number("SELECT count(*) FROM pgraft_leader_lease_history() l FULL JOIN pgraft.events e"
+                                    + " ON e.kind = 'leader_lease_acquired' AND e.detail = 'in term ' || l.term"
+                                    + " WHERE (e.kind = 'leader_lease_acquired' OR e.kind IS NULL)"
                                     + " AND (l.term IS NULL OR e.id IS NULL)")
                             == 0);
         }
@@ -86,7 +87,7 @@ final class EventsTest extends ClusterTest {
         node.stop("fast");
         node.write(node.data() + "/standby.signal", "");
         node.startServer();
-        Await.until("the node leads, and all events about it exist", () -> last(node, "lease_acquired") != null);
+        Await.until("the node leads, and all events about it exist", () -> last(node, "leader_lease_acquired") != null);
         assertTrue(node.truth("SELECT pg_is_in_recovery()"));
         assertEquals("worker_started", node.text("SELECT kind FROM pgraft_wait_event(0) LIMIT 1"));
         assertEquals(List.of(), node.rows(NOTIFIER));
@@ -103,7 +104,7 @@ final class EventsTest extends ClusterTest {
             long before = other.number("SELECT max(id) FROM pgraft.events");
             node.signal(node.worker(), "ABRT");
             List<String> payloads = new ArrayList<>();
-            receive(listener, payloads, "lease_acquired", 1);
+            receive(listener, payloads, "leader_lease_acquired", 1);
             assertTrue(
                     payloads.stream().anyMatch(payload -> payload.contains("a library of the worker aborted")),
                     payloads::toString);
@@ -122,7 +123,7 @@ final class EventsTest extends ClusterTest {
                                     + " WHERE (p->>'id')::bigint > ? ORDER BY n",
                             other.connection().createArrayOf("json", payloads.toArray()),
                             before));
-            assertEquals("1", other.text("SELECT (?::json)->>'node'", payloads.get(payloads.size() - 1)));
+            assertEquals("1", other.text("SELECT (?::json)->>'node_id'", payloads.get(payloads.size() - 1)));
         }
         assertFalse(
                 node.log().contains("terminating any other active server processes"), "other sessions were terminated");

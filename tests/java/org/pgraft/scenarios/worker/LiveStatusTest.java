@@ -91,7 +91,7 @@ final class LiveStatusTest extends ClusterTest {
                 "without a majority there is no leader, and the page says why",
                 () -> read(last),
                 data -> data.get("leader").isJsonNull()
-                        && data.get("obstacle").getAsString().contains("no response from")
+                        && data.get("detail").getAsString().contains("no response from")
                         && data.get("hint").getAsString().startsWith("Start PostgreSQL on "));
         assertEquals(last.name(), alone.get("member").getAsString());
         for (String unknown : new String[] {"primary", "serving", "timeline", "copies", "paused"}) {

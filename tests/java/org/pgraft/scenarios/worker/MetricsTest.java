@@ -63,15 +63,15 @@ public final class MetricsTest extends ClusterTest {
         assertTrue(page.get("pgraft_requests_total{result=\"ok\",}") >= 20);
         assertEquals(0, page.get("pgraft_requests_total{result=\"unknown\",}"));
         assertEquals(Double.NaN, page.get("pgraft_certificate_expiry_timestamp_seconds"));
-        assertTrue(page.get("pgraft_commit_seconds_count") >= 20);
-        assertTrue(page.get("pgraft_apply_seconds_count") >= 20);
-        assertTrue(page.get("pgraft_fsync_seconds_count") >= 20);
-        assertEquals(page.get("pgraft_fsync_seconds_count"), page.get("pgraft_fsync_seconds_bucket{le=\"+Inf\",}"));
-        assertTrue(page.get("pgraft_fsync_seconds_sum") > 0);
+        assertTrue(page.get("pgraft_log_commit_seconds_count") >= 20);
+        assertTrue(page.get("pgraft_log_apply_seconds_count") >= 20);
+        assertTrue(page.get("pgraft_log_fsync_seconds_count") >= 20);
+        assertEquals(page.get("pgraft_log_fsync_seconds_count"), page.get("pgraft_log_fsync_seconds_bucket{le=\"+Inf\",}"));
+        assertTrue(page.get("pgraft_log_fsync_seconds_sum") > 0);
         for (String family : List.of(
                 "pgraft_queue_depth",
                 "pgraft_snapshots_total",
-                "pgraft_elections_total",
+                "pgraft_leader_elections_won_total",
                 "jvm_memory_pool_bytes_used",
                 "jvm_gc_collection_seconds_count",
                 "jvm_threads_current")) {
@@ -110,8 +110,8 @@ public final class MetricsTest extends ClusterTest {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
         String where = "http://" + node.host().address() + ":" + port + "/metrics";
-        String fast = "pgraft_round_delay_seconds_bucket{le=\"0.25\",}";
-        String all = "pgraft_round_delay_seconds_count";
+        String fast = "pgraft_worker_pause_seconds_bucket{le=\"0.25\",}";
+        String all = "pgraft_worker_pause_seconds_count";
         Await.until("rounds are counted", () -> read(where).get(all) > 10);
         Map<String, Double> before = read(where);
         long worker = node.number("SELECT worker_pid FROM pgraft_node_status()");
@@ -186,7 +186,7 @@ public final class MetricsTest extends ClusterTest {
                 found -> found.get("pgraft_primary_outage_seconds") > 0
                         && found.get("pgraft_commit_copies") == 2
                         && found.get("pgraft_is_primary") == 1);
-        assertEquals(next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_epoch"));
+        assertEquals(next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_timeline"));
         assertEquals(0, page.get("pgraft_failover_paused"));
         assertTrue(page.containsKey("pgraft_primary_elected_timestamp_seconds{reason=\"lost\",}"), page::toString);
         assertEquals(0, page.get("pgraft_poolers"));

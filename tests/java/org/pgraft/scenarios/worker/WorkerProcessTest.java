@@ -102,7 +102,7 @@ final class WorkerProcessTest extends ClusterTest {
         cluster.bootstrap();
         assertTrue(node.truth("SELECT 'identity' IN (SELECT pg_ls_dir(current_setting('pgraft.data_dir')))"));
         String backup = "('" + node.host().directory() + "/Größe.backup')";
-        assertTrue(node.truth("SELECT count(*) = 1 FROM pgraft_backup" + backup));
+        assertTrue(node.truth("SELECT count(*) = 1 FROM pgraft_kv_backup" + backup));
         assertTrue(node.truth("SELECT size > 0 FROM pg_stat_file" + backup));
         assertTrue(node.log().contains("pgraft ignores the environment variable JAVA_TOOL_OPTIONS"));
     }

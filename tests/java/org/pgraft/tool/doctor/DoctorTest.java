@@ -93,7 +93,7 @@ final class DoctorTest {
 
     private static String text(List<Finding> findings) {
         return findings.stream()
-                .map(found -> found.what() + (found.isNote() ? "" : "\n  " + found.hint()) + "\n")
+                .map(found -> found.problem() + (found.isNote() ? "" : "\n  " + found.hint()) + "\n")
                 .collect(Collectors.joining());
     }
 

@@ -86,9 +86,9 @@ class MetricsServerTest {
             latencies.committed(3_000_000);
             latencies.applied(20_000);
             final String page = page(server.port());
-            assertTrue(page.contains("pgraft_commit_seconds_bucket{le=\"0.0025\",} 0.0\n"), page);
-            assertTrue(page.contains("pgraft_commit_seconds_bucket{le=\"0.005\",} 1.0\n"), page);
-            assertTrue(page.contains("pgraft_apply_seconds_count 1.0\n"), page);
+            assertTrue(page.contains("pgraft_log_commit_seconds_bucket{le=\"0.0025\",} 0.0\n"), page);
+            assertTrue(page.contains("pgraft_log_commit_seconds_bucket{le=\"0.005\",} 1.0\n"), page);
+            assertTrue(page.contains("pgraft_log_apply_seconds_count 1.0\n"), page);
         }
     }
 
@@ -170,7 +170,7 @@ class MetricsServerTest {
             assertEquals(400, ask(server, "OPTIONS", "/replica?lag=low").statusCode());
             assertEquals(503, ask(server, "OPTIONS", "/replica?tag_zone=a").statusCode(), "there are no tags");
             assertEquals(
-                    "{\"node\": 1, \"role\": \"replica\", \"state\": \"streaming\", \"synchronous\": false,"
+                    "{\"node_id\": 1, \"role\": \"replica\", \"state\": \"streaming\", \"synchronous\": false,"
                             + " \"lag_bytes\": 1048576, \"accepts_connections\": true}\n",
                     ask(server, "GET", "/replica?lag=1").body());
 
@@ -243,7 +243,8 @@ class MetricsServerTest {
         try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
             health = new Health(3, true, true, 2, false, 7, true, Optional.empty());
             assertEquals(
-                    "{\"node\": 3, \"role\": \"replica\", \"leader\": 2, \"term\": 7, \"accepts_connections\": true}\n",
+                    "{\"node_id\": 3, \"role\": \"replica\", \"leader\": 2, \"term\": 7,"
+                            + " \"accepts_connections\": true}\n",
                     ask(server, "GET", "/health").body());
             assertEquals("", ask(server, "HEAD", "/health").body());
             assertEquals("", ask(server, "OPTIONS", "/health").body());

@@ -28,7 +28,7 @@ final class Cluster implements AutoCloseable {
     void start() throws IOException {
         // Below the ports of outgoing connections, so that the port of a stopped server remains free.
         Programs.run(List.of(
-                "tests/failover/create_cluster", directory.toString(), "--port", "25431", "--raft-port", "25701"));
+                "tests/failover/create_cluster", directory.toString(), "--port", "25431", "--peer-port", "25701"));
         for (String node : NODES) {
             postgresPorts.put(node, control("sandbox", "psql", node, "-XAtqc", "SHOW port"));
             ports.put(node, Integer.parseInt(postgresPorts.get(node)) + 100);
