@@ -245,7 +245,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	/* A primary becomes a standby only by a restart, and keeps its timeline until then. */
 	Assert(failover->role != PGRAFT_SERVER_PRIMARY ||
 		   (!standby && failover->timeline == timeline && (XLogRecPtr) failover->wal_end <= end));
-	/* The sequence number is already odd if the last worker has crashed here. */
+	/* FailoverPage.report() is the reader.  The number is already odd if the last worker has crashed here. */
 	failover->report_sequence |= 1;
 	pg_write_barrier();
 	if (!standby && failover->role != PGRAFT_SERVER_PRIMARY)

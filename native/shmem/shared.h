@@ -273,8 +273,14 @@ extern PgraftShared *pgraft_shared;
 #define PGRAFT_NS_PER_MS INT64CONST(1000000)
 #define PGRAFT_NS_PER_S	 (1000 * PGRAFT_NS_PER_MS)
 
-/* Reads an int64 that another process changes. */
-#define PGRAFT_READ(word) (*(const volatile int64 *) &(word))
+/*
+ * Read and write a number that another process uses.  No later access precedes the read
+ * (acquire), and no earlier one follows the write (release).  So a process that reads a
+ * value also sees what its writer did before.  SharedMemory.java has the same pair.  A
+ * write that must precede a read needs pg_memory_barrier().
+ */
+#define PGRAFT_READ(word)		  __atomic_load_n(&(word), __ATOMIC_ACQUIRE)
+#define PGRAFT_WRITE(word, value) __atomic_store_n(&(word), (value), __ATOMIC_RELEASE)
 
 /* Inline, because each statement needs it. */
 static inline PgraftFailover *

@@ -11,6 +11,8 @@
  * The status is valid only while the worker's heartbeat is recent.  Otherwise
  * it is reported as unknown.
  *
+ * The state of the worker is also read alone.  Its writers set the message first.
+ *
  * Threads: a session's only thread.  Locks: none.
  */
 #include "prelude.h"
@@ -88,7 +90,7 @@ pgraft_worker_state_name(void)
 
 	pgraft_require_preload();
 	status = pgraft_status();
-	switch ((PgraftWorkerState) status->worker_state)
+	switch ((PgraftWorkerState) PGRAFT_READ(status->worker_state))
 	{
 		case PGRAFT_WORKER_STOPPED:
 			return "STOPPED";
@@ -124,7 +126,7 @@ pgraft_worker_refuses(void)
 {
 	PgraftStatus *status = pgraft_status();
 
-	switch ((PgraftWorkerState) status->worker_state)
+	switch ((PgraftWorkerState) PGRAFT_READ(status->worker_state))
 	{
 		case PGRAFT_WORKER_INITIALIZING:
 		case PGRAFT_WORKER_RUNNING:
@@ -145,7 +147,7 @@ pgraft_worker_refuses(void)
 const char *
 pgraft_worker_waits(void)
 {
-	switch ((PgraftWorkerState) pgraft_status()->worker_state)
+	switch ((PgraftWorkerState) PGRAFT_READ(pgraft_status()->worker_state))
 	{
 		case PGRAFT_WORKER_WAITING:
 			return with_message("This server has not joined its cluster yet");

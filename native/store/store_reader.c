@@ -372,6 +372,8 @@ run_query(void *argument)
 		rc = pgraft_store_check_authorization(&store, guarded->authorization);
 	if (rc == MDB_SUCCESS)
 		rc = guarded->query(&store, guarded->request);
+	/* LMDB releases the snapshot without a barrier.  The engine could reuse a page before it has been read. */
+	pg_memory_barrier();
 	mdb_txn_reset(store.txn);
 	return rc;
 }

@@ -27,6 +27,7 @@
 #include "utils/timestamp.h"
 #include "utils/wait_event.h"
 
+#include "shmem/shared.h"
 #include "worker/catalog_locks.h"
 
 #define PATIENCE_MS 1000
@@ -80,8 +81,8 @@ record_client(Port *port, int status)
 	client->superuser = superuser_arg(get_role_oid(port->user_name, true));
 	client->command = client->superuser && strcmp(port->database_name, "postgres") == 0 &&
 					  port->application_name != NULL && strcmp(port->application_name, "pgraft") == 0;
-	pg_write_barrier();
-	client->pid = MyProcPid;
+	/* The worker reads this first. */
+	PGRAFT_WRITE(client->pid, MyProcPid);
 }
 
 /* Called while the library is preloaded. */
@@ -114,7 +115,7 @@ end_if_application(int pid)
 
 	for (int i = 0; i < MaxBackends; i++)
 	{
-		if (clients[i].pid != pid || ProcGlobal->allProcs[i].pid != pid || clients[i].superuser)
+		if (PGRAFT_READ(clients[i].pid) != pid || ProcGlobal->allProcs[i].pid != pid || clients[i].superuser)
 			continue;
 		if (kill(pid, SIGTERM) == 0 && pid != reported)
 			ereport(LOG, (errmsg("terminating process %d, because it locks the catalog", pid),
@@ -148,7 +149,7 @@ pgraft_catalog_locks_round(void)
 		const volatile Client *client = &clients[next];
 
 		next = (next + 1) % MaxConnections;
-		if (is_locked_out(process) && (client->pid != process->pid || client->command))
+		if (is_locked_out(process) && (PGRAFT_READ(client->pid) != process->pid || client->command))
 		{
 			end_blockers(process->pid);
 			return;

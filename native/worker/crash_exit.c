@@ -199,6 +199,8 @@ pgraft_crash_reason(void)
 static void
 request_exit(void)
 {
+	/* The main thread reads crash_reason after the barrier in pgraft_crash_exit(). */
+	pg_write_barrier();
 	pg_atomic_write_u32(&exit_requested, 1);
 	(void) eventfd_write(exit_event, 1);
 	SetLatch(MyLatch);
@@ -420,6 +422,8 @@ pgraft_crash_enter(void)
 	if (pg_atomic_read_u32(&exit_requested))
 		pgraft_crash_exit();
 	entered_last = (uint64) pgraft_boottime();
+	/* After take_over(), another thread continues with the data of this one. */
+	pg_write_barrier();
 	pg_atomic_write_u64(&entered_at, entered_last);
 }
 

@@ -417,7 +417,7 @@ pgraft_jvm_tick(void)
 		return (PgraftTick) result;
 	/* The engine cannot do this itself if it is out of memory. */
 	strlcpy(status->message, failure, sizeof(status->message));
-	status->worker_state = PGRAFT_WORKER_ERROR;
+	PGRAFT_WRITE(status->worker_state, PGRAFT_WORKER_ERROR);
 	return PGRAFT_TICK_FAILED;
 }
 

@@ -82,7 +82,8 @@
 static void
 set_state(PgraftWorkerState state)
 {
-	pgraft_status()->worker_state = state;
+	/* status.c reads the state, and then its message. */
+	PGRAFT_WRITE(pgraft_status()->worker_state, state);
 }
 
 static void

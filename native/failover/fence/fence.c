@@ -70,6 +70,7 @@ pgraft_fence_is_open(void)
 			   !awaits_configuration(failover);
 	if (PGRAFT_READ(failover->maintenance.analyzing) != 0 && !pgraft_fence_analyzes)
 		return false;
+	/* The epoch first: FailoverPage.renewLease() clears the expiry before it changes the epoch. */
 	epoch = PGRAFT_READ(failover->lease_epoch);
 	return epoch != 0 && epoch == (int64) GetWALInsertionTimeLine() && epoch == PGRAFT_READ(failover->admitted_epoch) &&
 		   pgraft_boottime() < PGRAFT_READ(failover->lease_expiry_ns);

@@ -93,14 +93,15 @@ pgraft_quorum_apply(void)
 #if PG_VERSION_NUM >= 170000
 	hold_back_subscribers(names);
 #endif
+	/* When is_applied() reads these, this process must have stopped counting by the old quorum. */
 	if (MyProcPid == PostmasterPid)
-		failover->postmaster_generation = generation;
+		PGRAFT_WRITE(failover->postmaster_generation, generation);
 	if (MyBackendType == B_CHECKPOINTER)
-		failover->checkpointer_generation = generation;
+		PGRAFT_WRITE(failover->checkpointer_generation, generation);
 	if (MyWalSnd != NULL && MyWalSnd - WalSndCtl->walsnds < PGRAFT_SENDERS_MAX)
 	{
 		SyncRepInitConfig();
-		failover->sender_generation[MyWalSnd - WalSndCtl->walsnds] = of_process(MyProcPid, generation);
+		PGRAFT_WRITE(failover->sender_generation[MyWalSnd - WalSndCtl->walsnds], of_process(MyProcPid, generation));
 	}
 }
 
@@ -176,10 +177,12 @@ pgraft_quorum_check(void)
 		return;
 	if (!RecoveryInProgress() && is_applied(failover, generation))
 	{
+		/* An end that is read before the states of the WAL senders could miss a commit of the old quorum. */
+		pg_read_barrier();
 		/* Whatever was acknowledged is on disk.  Later records can remain in memory for a long time. */
 		failover->quorum_since = (int64) GetFlushRecPtr(NULL);
-		pg_write_barrier();
-		failover->quorum_applied = generation;
+		/* FailoverPage.counting() reads this first. */
+		PGRAFT_WRITE(failover->quorum_applied, generation);
 	}
 	else if (failover->problem != PGRAFT_PROBLEM_INVALID_FILES && pgraft_boottime() > reload_due)
 	{

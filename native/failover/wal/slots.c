@@ -158,7 +158,7 @@ read_peers(PgraftPeerServer *peers)
 {
 	const PgraftFailover *failover = pgraft_failover();
 	int64 sequence = PGRAFT_READ(failover->text_sequence);
-	/* The engine writes the name of this server's own slot together with the list. */
+	/* The engine writes the name of this server's own slot together with the list; see FailoverPage.peers(). */
 	int count = failover->slot[0] == '\0' ? -1 : (int) failover->peers_count;
 
 	pg_read_barrier();
@@ -310,17 +310,26 @@ int
 pgraft_slots_report(PgraftStandby *standbys)
 {
 	static Reply replies[PGRAFT_STANDBYS_MAX];
-	const PgraftFailover *failover = pgraft_failover();
+	static PgraftPeerServer peers[PGRAFT_STANDBYS_MAX];
+	static int peers_count = 0;
+	PgraftPeerServer copy[PGRAFT_STANDBYS_MAX];
+	int copied = read_peers(copy);
 	int count = 0;
 
-	Assert(failover->peers_count <= PGRAFT_STANDBYS_MAX);
-	for (int i = 0; i < failover->peers_count; i++)
+	/* While the engine changes the list, an entry can have the id of one member and the slot of another. */
+	if (copied >= 0)
 	{
-		pid_t sender = user_of(failover->peers[i].slot);
+		memcpy(peers, copy, sizeof(peers));
+		peers_count = copied;
+	}
+	Assert(peers_count <= PGRAFT_STANDBYS_MAX);
+	for (int i = 0; i < peers_count; i++)
+	{
+		pid_t sender = user_of(peers[i].slot);
 
 		if (sender == 0)
 			continue;
-		standbys[count].node_id = failover->peers[i].node_id;
+		standbys[count].node_id = peers[i].node_id;
 		standbys[count].flushed = (int64) flushed_by(sender, &replies[i]);
 		standbys[count++].heard_ns = replies[i].heard_ns;
 	}

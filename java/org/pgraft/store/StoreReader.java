@@ -1,6 +1,7 @@
 package org.pgraft.store;
 
 import java.io.UncheckedIOException;
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -88,11 +89,14 @@ final class StoreReader {
         final Scratch scratch = acquire();
         try (Txn<ByteBuffer> txn = tables.env().txnRead();
                 Versions versions = new Versions(tables, txn, scratch)) {
-            return read.from(
+            final ByteBuffer result = read.from(
                     txn,
                     versions,
                     Counters.read(txn, tables.meta(), Counter.REVISION),
                     Counters.read(txn, tables.meta(), Counter.COMPACTED));
+            // LMDB releases the snapshot without a barrier. The writer could reuse a page before it has been read.
+            VarHandle.acquireFence();
+            return result;
         } catch (Env.ReadersFullException e) {
             throw new PgraftException(
                     SqlState.NOT_ACCEPTED, "too many concurrent reads of the store", "", "Retry the request.");

@@ -1,6 +1,5 @@
 package org.pgraft.worker.shmem;
 
-import java.lang.invoke.VarHandle;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.worker.shmem.Headers.PgraftDoctor;
@@ -36,8 +35,8 @@ public final class DoctorPage {
         final long checked = memory.read(page + PgraftDoctor.CHECKED_MS);
         final long problems = memory.read(page + PgraftDoctor.PROBLEMS);
         final String text = memory.readText(page + PgraftDoctor.FINDINGS, PgraftDoctor.FINDINGS_LENGTH);
-        VarHandle.acquireFence();
-        if (Math.abs(nowMillis - checked) > VALID_MILLIS || checked != memory.read(page + PgraftDoctor.CHECKED_MS)) {
+        if (Math.abs(nowMillis - checked) > VALID_MILLIS
+                || !memory.isUnchanged(page + PgraftDoctor.CHECKED_MS, checked)) {
             return Optional.empty();
         }
         final String complete = text.substring(0, text.lastIndexOf('\n') + 1);

@@ -156,7 +156,10 @@ public final class FailoverPage implements PostgresServer {
                 Activity.STARTING.condition(),
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
-        return read(PgraftFailover.REPORT_SEQUENCE) == sequence ? Optional.of(report) : Optional.empty();
+        // report() in native/failover/server.c is the writer.
+        return memory.isUnchanged(page + PgraftFailover.REPORT_SEQUENCE, sequence)
+                ? Optional.of(report)
+                : Optional.empty();
     }
 
     private Role role() {
@@ -479,6 +482,7 @@ public final class FailoverPage implements PostgresServer {
     @Override
     public synchronized void renewLease(long epoch, long untilNanos) {
         if (read(PgraftFailover.LEASE_EPOCH) != epoch) {
+            // pgraft_fence_is_open() reads the epoch, and then the expiry.
             write(PgraftFailover.LEASE_EXPIRY_NS, 0);
             write(PgraftFailover.LEASE_EPOCH, epoch);
         }

@@ -10,6 +10,8 @@ import java.nio.charset.StandardCharsets;
  * Shared memory that other processes read and write concurrently. Access to 64-bit numbers is atomic and ordered; their
  * offsets are multiples of 8. Access to 32-bit numbers and bytes is neither. Numbers are in native byte order.
  *
+ * <p>{@link #read} and {@link #write} pair with {@code PGRAFT_WRITE} and {@code PGRAFT_READ} in C.
+ *
  * <p>Any thread may call the methods.
  */
 public final class SharedMemory {
@@ -25,6 +27,15 @@ public final class SharedMemory {
     /** Reads a number with acquire semantics. */
     long read(int offset) {
         return (long) LONGS.getAcquire(memory, offset);
+    }
+
+    /**
+     * Ends a read under a sequence lock: whether the number still has the value that {@link #read} returned before.
+     * Acquire semantics alone would let reads of texts and bytes happen after this check.
+     */
+    boolean isUnchanged(int offset, long value) {
+        VarHandle.acquireFence();
+        return read(offset) == value;
     }
 
     /** Writes a number with release semantics. */
