@@ -24,15 +24,21 @@ import org.slf4j.LoggerFactory;
  * <p>Thread-safe. Checks run under the lock of this object; the status is read without it.
  */
 public final class Monitor {
+    /** The only version of the stored data with which this build works; see sql/migrate.sql. */
+    public static final int SCHEMA_VERSION = 1;
+
     private static final Logger LOG = LoggerFactory.getLogger(Monitor.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** A call of the function with the version would fail where it is missing. */
     private static final String QUERY = """
         SELECT CASE WHEN NOT pg_is_in_recovery() THEN left(pg_walfile_name(pg_current_wal_lsn()), 8) END,
                CASE WHEN NOT pg_is_in_recovery() THEN now()
                     WHEN pg_last_wal_receive_lsn() <= pg_last_wal_replay_lsn()
                          AND EXISTS (SELECT FROM pg_stat_wal_receiver) THEN now()
                     ELSE coalesce(pg_last_xact_replay_timestamp(), 'epoch') END,
-               to_regproc('fauxdb.run_as_owner') IS NOT NULL\
+               (SELECT btrim(prosrc, 'SELECT ')::int FROM pg_proc
+                 WHERE oid = to_regprocedure('fauxdb.schema_version()'))\
         """;
 
     private final Postgres postgres;
@@ -102,23 +108,27 @@ public final class Monitor {
                     ResultSet row = statement.executeQuery()) {
                 row.next();
                 String timeline = row.getString(1);
-                if (row.getBoolean(3)) {
+                int schema = row.getInt(3);
+                if (schema == SCHEMA_VERSION) {
                     publish(
                             timeline == null ? Role.SECONDARY : Role.PRIMARY,
                             timeline == null ? 0 : Long.parseLong(timeline, 16),
                             row.getTimestamp(2).toInstant(),
                             "");
                 } else {
-                    publish(
-                            Role.UNAVAILABLE,
-                            0,
-                            Instant.EPOCH,
-                            "the schema \"fauxdb\" is missing or outdated; run \"fauxdb setup\"");
+                    publish(Role.UNAVAILABLE, 0, Instant.EPOCH, mismatch(schema));
                 }
             }
         } catch (SQLException e) {
             fail(e);
         }
+    }
+
+    private static String mismatch(int schema) {
+        return schema < SCHEMA_VERSION
+                ? "the schema \"fauxdb\" is missing or outdated; run \"fauxdb setup\""
+                : "the schema \"fauxdb\" has version " + schema + ", but this FauxDB supports only version "
+                        + SCHEMA_VERSION + "; install a later FauxDB";
     }
 
     /**

@@ -67,7 +67,7 @@ public final class TestPostgres implements AutoCloseable {
                     "CREATE DATABASE fauxdb",
                     "-c",
                     "GRANT CREATE ON DATABASE fauxdb TO fauxdb");
-            for (String file : List.of("fauxdb", "users", "trust", "changes", "search", "capped", "tasks")) {
+            for (String file : List.of("fauxdb", "users", "trust", "changes", "search", "capped", "tasks", "migrate")) {
                 sql(Files.readString(Path.of("sql", file + ".sql")));
             }
         } catch (IOException e) {
