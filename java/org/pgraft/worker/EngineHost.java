@@ -1,5 +1,6 @@
 package org.pgraft.worker;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -36,6 +37,8 @@ import org.pgraft.node.settings.Settings;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.Expiry;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.Program;
+import org.pgraft.shared.os.SystemPrograms;
 import org.pgraft.store.Tables;
 import org.pgraft.worker.engine.Engine;
 import org.pgraft.worker.engine.Host;
@@ -160,6 +163,21 @@ final class EngineHost {
         metrics =
                 new HttpPages(settings.metrics(), page, engine, failover, poolers, certificates, server::boottimeNanos);
         EngineThreads.daemon("pgraft-boot", this::start).start();
+        if (settings.failover().enabled()) {
+            EngineThreads.daemon("pgraft-programs", EngineHost::checkPrograms).start();
+        }
+    }
+
+    /** Only warns, because elections need no programs. The server can have another PATH than {@code pgraft init}. */
+    private static void checkPrograms() {
+        try {
+            SystemPrograms.problem(Program.of(SystemPrograms.check()).lines())
+                    .ifPresent(problem -> LOG.warn("{}. {}", problem, SystemPrograms.HINT));
+        } catch (IOException e) {
+            LOG.warn("could not look for the required programs: {}", e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** The status of the engine has changed. Any thread. */

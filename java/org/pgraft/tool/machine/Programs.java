@@ -10,6 +10,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.os.SystemPrograms;
 import org.pgraft.tool.cli.ToolException;
 
 /** Runs other programs as the present user, without a shell. They get neither the secrets nor the terminal of root. */
@@ -95,6 +96,18 @@ public final class Programs {
             Libc.execvpe(command.get(0), arguments, environment);
         }
         throw new IOException("could not run " + command.get(0) + ": error " + Native.getLastError());
+    }
+
+    /** Fails if this machine lacks programs that a server needs. */
+    public static void requireForServer() throws IOException, InterruptedException {
+        final List<String> missing = run(SystemPrograms.check().toArray())
+                .orFail("could not look for the required programs", SystemPrograms.HINT)
+                .lines()
+                .toList();
+        final Optional<String> problem = SystemPrograms.problem(missing);
+        if (problem.isPresent()) {
+            throw ToolException.failed(problem.get(), SystemPrograms.HINT);
+        }
     }
 
     /** Looks for a program in the PATH and in {@code /usr/sbin}. */

@@ -12,6 +12,7 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -48,6 +49,7 @@ public final class InitCommand implements Action {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         final Machine machine = server.machine().settled();
+        Programs.requireForServer();
         machine.refuseOwnSettings();
         final Service service = Service.of(machine.server());
         final boolean isNew = !machine.files().hasMemberData() || machine.node().isEmpty();

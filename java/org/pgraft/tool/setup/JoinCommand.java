@@ -20,6 +20,7 @@ import org.pgraft.tool.cluster.Member;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Ports;
+import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.network.Addresses;
 import org.pgraft.tool.network.JoinConnections;
 import org.pgraft.tool.network.Token;
@@ -81,6 +82,7 @@ public final class JoinCommand implements Action {
         final HostPort contact = Ports.server(address);
         final Token token = tokenOption.read();
         final Machine machine = server.machine().settled();
+        Programs.requireForServer();
         machine.refuseOwnSettings();
         final Service service = Service.of(machine.server());
         final SharedCredentials shared = fetchCredentials(token, contact, machine, out);
