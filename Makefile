@@ -5,6 +5,7 @@
 
 SHELL := /bin/bash
 MVN ?= mvn
+comma := ,
 
 ifndef PG_CONFIG
 PG_CONFIG := $(shell scripts/find_pg_config)
@@ -21,6 +22,15 @@ VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" pgraft.control)
 PG_MAJOR := $(shell echo '$(PG_VERSION)' | sed -nE 's/^PostgreSQL ([0-9]+).*/\1/p')
 PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
+# The library is hardened even if the server is not. Then come the server's flags, without its paths and warnings, which
+# belong to another machine and compiler. The environment, where distributions put their flags, has the last word.
+PG_FLAGS := $(if $(PG_MAJOR),$(filter-out -flto% -ffat-lto%,$(shell $(PG_CONFIG) --cppflags --cflags --ldflags)))
+SANITIZER := $(if $(SANITIZE),-fsanitize=$(SANITIZE))
+COMPILER_FLAGS := $(patsubst -D_FORTIFY_SOURCE%,-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE%, \
+	-O2 -g -fstack-protector-strong -D_FORTIFY_SOURCE=2 $(filter -f% -m% -D_FORTIFY_SOURCE%,$(PG_FLAGS)) \
+	$(CPPFLAGS) $(CFLAGS) $(SANITIZER))
+LINKER_FLAGS := -Wl,-z,relro -Wl,-z,now $(filter -Wl$(comma)-z$(comma)%,$(PG_FLAGS)) $(LDFLAGS) $(SANITIZER)
+
 TARGET := target/pg$(or $(PG_MAJOR),none)
 SOURCES := pom.xml scripts/generate_messages packaging/installed/pgraft \
 	$(shell find native java sql/doctor.sql -type f 2>/dev/null)
@@ -29,7 +39,6 @@ LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
 	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) \
-	$(if $(SANITIZE),-Dpgraft.sanitize=-fsanitize=$(SANITIZE)) \
 	-Dpgraft.libjvm=$(LIBJVM) $(if $(LIBLMDB),-Dpgraft.liblmdb=$(LIBLMDB))
 MANUAL = $(JAVA_HOME)/bin/java $(LIGHT_JVM) -cp '$(TARGET)/tool/*' org.pgraft.tool.Manual
 PGXS_MAKE = $(MAKE) --no-print-directory -f native/pgxs.mk srcdir=. PG_CONFIG=$(PG_CONFIG) TARGET=$(TARGET)
@@ -47,12 +56,14 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 all: $(TARGET)/pgraft.so ## build the extension, the engine and the program pgraft (default)
 
-# Rebuild everything if the server, the JDK, libjvm or the sanitizers have changed.
+# Rebuild everything if the server, the JDK, libjvm or the flags have changed.
 $(TARGET)/configured: FORCE | require-server require-jdk
 	@mkdir -p $(TARGET)
-	@current='$(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM) $(SANITIZE)'; \
+	@current='$(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM) $(COMPILER_FLAGS) $(LINKER_FLAGS)'; \
 	if [ "$$(cat $@ 2>/dev/null)" != "$$current" ]; then \
 		rm -rf $(TARGET)/nar $(TARGET)/classes $(TARGET)/jni $(TARGET)/maven-status; \
+		echo '$(COMPILER_FLAGS)' >$(TARGET)/compiler.flags; \
+		echo '$(LINKER_FLAGS)' >$(TARGET)/linker.flags; \
 		printf '%s\n' "$$current" > $@; \
 	fi
 
@@ -121,6 +132,7 @@ simulations: | require-jdk ## run the simulations of failover and of leases (TES
 		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
+	@tests/hardening $(TARGET)/pgraft.so
 	@tests/regress/run
 
 installcheck: ## run the SQL tests on a running server that preloads pgraft
@@ -218,7 +230,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 		$(addprefix packaging/container/,entrypoint first-start pooler lib.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
-		$(addprefix tests/,analyze check style docs/answer docs/servers docs/systemctl pooler/pgbench) \
+		$(addprefix tests/,analyze check hardening style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \

@@ -30,8 +30,6 @@
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>17</maven.compiler.release>
-    <!-- an option for the C compiler and the linker, which "make assertions" changes -->
-    <pgraft.sanitize>-fno-sanitize=all</pgraft.sanitize>
 
     <!-- what the engine runs on -->
     <ratis.version>3.3.0</ratis.version>
@@ -523,9 +521,8 @@
                   <option>-D_GNU_SOURCE</option>
                   <option>-DPGRAFT_LIBJVM="${pgraft.libjvm}"</option>
                   <option>-std=gnu11</option>
-                  <option>-O2</option>
-                  <option>-g</option>
-                  <option>${pgraft.sanitize}</option>
+                  <!-- The Makefile writes this file, and the one for the linker. -->
+                  <option>@${project.build.directory}/compiler.flags</option>
                   <option>-fPIC</option>
                   <option>-fvisibility=hidden</option>
                   <!-- PostgreSQL 15 leaves it empty; later versions define the same -->
@@ -545,7 +542,7 @@
               </c>
               <linker>
                 <options>
-                  <option>${pgraft.sanitize}</option>
+                  <option>@${project.build.directory}/linker.flags</option>
                 </options>
                 <sysLibs>
                   <sysLib>
@@ -693,6 +690,7 @@
                 <options combine.children="append">
                   <option>--coverage</option>
                   <option>-O0</option>
+                  <option>-U_FORTIFY_SOURCE</option>
                   <option>-fprofile-abs-path</option>
                   <!-- All processes share the counters, and counters.ld finds them by their sections. -->
                   <option>-fprofile-update=atomic</option>
