@@ -18,7 +18,8 @@ LIBJVM ?= $(JAVA_HOME)/lib/server/libjvm.so
 LIBLMDB ?= $(realpath $(shell $${CC:-gcc} -print-file-name=liblmdb.so.0 2>/dev/null))
 
 PG_VERSION := $(if $(PG_CONFIG),$(shell $(PG_CONFIG) --version 2>/dev/null))
-VERSION := $(shell sed -n "s/^default_version = '\(.*\)'/\1/p" pgraft.control)
+# The version of the extension is the same without the last number, because a patch release changes no SQL objects.
+VERSION := $(shell cat VERSION)
 PG_MAJOR := $(shell echo '$(PG_VERSION)' | sed -nE 's/^PostgreSQL ([0-9]+).*/\1/p')
 PG_INCLUDE := $(if $(PG_MAJOR),$(shell $(PG_CONFIG) --includedir-server))
 
@@ -32,13 +33,13 @@ COMPILER_FLAGS := $(patsubst -D_FORTIFY_SOURCE%,-U_FORTIFY_SOURCE -D_FORTIFY_SOU
 LINKER_FLAGS := -Wl,-z,relro -Wl,-z,now $(filter -Wl$(comma)-z$(comma)%,$(PG_FLAGS)) $(LDFLAGS) $(SANITIZER)
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
-SOURCES := pom.xml scripts/generate_messages packaging/installed/pgraft \
+SOURCES := pom.xml scripts/generate_messages packaging/downloads.sha256 packaging/installed/pgraft \
 	$(shell find native java sql/doctor.sql -type f 2>/dev/null)
 # Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never \
-	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) \
+	-Dpgraft.build.directory=$(CURDIR)/$(TARGET) -Drevision=$(VERSION) -Dpgraft.extension=$(basename $(VERSION)) \
 	-Dpgraft.libjvm=$(LIBJVM) $(if $(LIBLMDB),-Dpgraft.liblmdb=$(LIBLMDB))
 MANUAL = $(JAVA_HOME)/bin/java $(LIGHT_JVM) -cp '$(TARGET)/tool/*' org.pgraft.tool.Manual
 PGXS_MAKE = $(MAKE) --no-print-directory -f native/pgxs.mk srcdir=. PG_CONFIG=$(PG_CONFIG) TARGET=$(TARGET)
@@ -50,16 +51,16 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
 	panels check check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom \
-	chart kubernetes dist clean headers help FORCE require-server require-jdk
+	chart kubernetes arm64 dist release reproducible clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
 all: $(TARGET)/pgraft.so ## build the extension, the engine and the program pgraft (default)
 
-# Rebuild everything if the server, the JDK, libjvm or the flags have changed.
+# Rebuild everything if the version, the server, the JDK, libjvm or the flags have changed.
 $(TARGET)/configured: FORCE | require-server require-jdk
 	@mkdir -p $(TARGET)
-	@current='$(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM) $(COMPILER_FLAGS) $(LINKER_FLAGS)'; \
+	@current='$(VERSION) $(PG_VERSION) $(PG_INCLUDE) $(JAVA_HOME) $(LIBJVM) $(COMPILER_FLAGS) $(LINKER_FLAGS)'; \
 	if [ "$$(cat $@ 2>/dev/null)" != "$$current" ]; then \
 		rm -rf $(TARGET)/nar $(TARGET)/classes $(TARGET)/jni $(TARGET)/maven-status; \
 		echo '$(COMPILER_FLAGS)' >$(TARGET)/compiler.flags; \
@@ -73,6 +74,7 @@ $(TARGET)/pgraft.so: $(SOURCES) $(TARGET)/configured
 	@# The plugin does not know which C files include a header.
 	@[ -z "$$(find native \( -name '*.h' -o -name '*.java' \) -newer $@ 2>&1)" ] || rm -rf $(TARGET)/nar
 	@$(MAVEN) -q -Dpg.include=$(PG_INCLUDE) -Dmaven.test.skip=true package
+	@scripts/check_downloads $(TARGET)/lib/*.jar $$(ls $(TARGET)/tool/*.jar | grep -v /pgraft-tool.jar)
 	@cp packaging/installed/pgraft $(TARGET)/tool/
 	@$(TARGET)/tool/pgraft --prepare || echo 'make: the program pgraft has no class archive, and starts slowly' >&2
 	@$(MANUAL) man >$(TARGET)/tool/pgraft.1
@@ -204,7 +206,7 @@ check: ## install what is missing; run the most important tests, in 10 minutes
 check-all: ## the same, and all that a change must pass: unit, simulations, regress, it, guard, FauxDB
 	@tests/check --all
 
-check-release: ## the additional tests before a release: long, matrix, assertions, chaos and mutations; several hours
+check-release: ## the additional tests before a release, such as long, matrix and chaos, and its files; several hours
 	@tests/check --release
 
 headers: all ## compile the C code for each version of PostgreSQL whose headers are available
@@ -212,6 +214,9 @@ headers: all ## compile the C code for each version of PostgreSQL whose headers 
 
 matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
 	@PG="$(PG)" JDK="$(JDK)" tests/matrix/run
+
+arm64: ## build for arm64, and run the SQL tests and a failover under QEMU
+	@tests/arm64/run
 
 # Options: PARTS=unit,simulations,regress,it TEST=Name
 coverage: ## run the tests of "make check", and report the executed lines of Java and C
@@ -232,6 +237,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
 		$(addprefix tests/,analyze check hardening style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
+		tests/arm64/inside packaging/release/build packaging/release/debs \
 		tests/releases/build $(addprefix packaging/debian/,prepare_jvm postinst prerm pgraft-pooler.p*)
 	shellcheck -x fauxdb/bin/fauxdb fauxdb/scripts/* fauxdb/tests/failover/create_cluster fauxdb/tests/package/build \
 		fauxdb/packaging/container/entrypoint fauxdb/packaging/debian/post*
@@ -253,8 +259,14 @@ deb: | $(if $(PG_CONFIG),require-server) ## build the Debian packages in target/
 	@scripts/build_deb
 
 dist: sbom ## create the source archive for PGXN from the last commit
-	git archive --format=zip --prefix=pgraft-$(VERSION).0/ --add-file=$(TARGET)/bom.json \
-		-o target/pgraft-$(VERSION).0.zip HEAD
+	git archive --format=zip --prefix=pgraft-$(VERSION)/ --add-file=$(TARGET)/bom.json \
+		-o target/pgraft-$(VERSION).zip HEAD
+
+release: ## build all files of a release in target/release (PG="17 18")
+	@PG="$(PG)" packaging/release/build
+
+reproducible: ## build the Debian packages of the release again, and compare them (PG="17 18")
+	@PG="$(PG)" packaging/release/build --again
 
 reference: all ## create docs/reference/command-line.md from the definition of the commands
 	@$(MANUAL) markdown >docs/reference/command-line.md
@@ -280,4 +292,4 @@ help: ## show this help
 	@echo "Usage: make [PG_CONFIG=/path/to/pg_config] [TARGET]"
 	@echo "Server: $(or $(PG_VERSION),not found)"
 	@awk -F '##@? ' '/^##@ / { printf "\n%s:\n", $$2 } \
-		/^[a-z-]+:.*## / { sub(/:.*/, "", $$1); printf "  %-17s%s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))
+		/^[a-z0-9-]+:.*## / { sub(/:.*/, "", $$1); printf "  %-17s%s\n", $$1, $$2 }' $(firstword $(MAKEFILE_LIST))

@@ -3,6 +3,8 @@
   The build of pgraft: the Java engine, and by the NAR plugin the C extension that hosts it.
 
   Every version stands in <properties>. The Makefile is the usual way in; it sets
+    revision                 the content of the file VERSION
+    pgraft.extension         the version of the extension
     pgraft.build.directory   a separate directory for each PostgreSQL version
     pg.include               the server's header directory; without it no C is compiled, so that
                              `mvn test` works on a machine without PostgreSQL
@@ -16,7 +18,7 @@
 
   <groupId>org.pgraft</groupId>
   <artifactId>pgraft</artifactId>
-  <version>1.0</version>
+  <version>${revision}</version>
   <packaging>jar</packaging>
   <name>pgraft</name>
   <description>Automatic failover inside PostgreSQL</description>
@@ -70,6 +72,8 @@
     <errorprone.version>2.42.0</errorprone.version>
 
     <!-- set by the Makefile -->
+    <revision>0</revision>
+    <pgraft.extension>0</pgraft.extension>
     <pgraft.build.directory>${project.basedir}/target</pgraft.build.directory>
     <pgraft.libjvm>libjvm.so</pgraft.libjvm>
     <pgraft.liblmdb>/usr/lib/x86_64-linux-gnu/liblmdb.so.0</pgraft.liblmdb>
@@ -520,6 +524,7 @@
                   <option>-I${project.basedir}/native</option>
                   <option>-D_GNU_SOURCE</option>
                   <option>-DPGRAFT_LIBJVM="${pgraft.libjvm}"</option>
+                  <option>-DPGRAFT_VERSION="${pgraft.extension}"</option>
                   <option>-std=gnu11</option>
                   <!-- The Makefile writes this file, and the one for the linker. -->
                   <option>@${project.build.directory}/compiler.flags</option>

@@ -9,7 +9,7 @@ JAVA_HOME := $(shell ../scripts/find_java_home)
 export JAVA_HOME PG_CONFIG
 # Maven 3.8 would print escape sequences, also without colors.
 export MAVEN_OPTS += -Djansi.noreset=true
-MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never
+MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never -Drevision=$(shell cat ../VERSION)
 
 prefix ?= /usr/local
 sharedir := $(DESTDIR)$(prefix)/share/fauxdb
@@ -24,10 +24,11 @@ REPLACED := org/postgresql/core/v3/ScramAuthenticator
 REPLACED_SHA256 := 9b777c82b607e778f4e24d066a5dacb852597d4185c6b83620d14e9becfc0e2c
 
 .DELETE_ON_ERROR:
-target/fauxdb.jar: pom.xml $(shell find java -type f)
+target/fauxdb.jar: pom.xml ../VERSION ../packaging/downloads.sha256 $(shell find java -type f)
 	@echo "building FauxDB"
 	@rm -rf target/lib
 	@$(MAVEN) -q -Dmaven.test.skip=true package
+	@../scripts/check_downloads target/lib/*.jar
 	@cd target && $(JAVA_HOME)/bin/jar xf lib/postgresql-*.jar $(REPLACED).class
 	@sha256sum --check --status <<<'$(REPLACED_SHA256) target/$(REPLACED).class' || { \
 		echo 'make: pgjdbc has changed $(REPLACED); see fauxdb/Makefile' >&2; exit 1; }

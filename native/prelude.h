@@ -21,8 +21,6 @@
 #include "varatt.h"
 #endif
 
-#define PGRAFT_VERSION "1.0"
-
 /* PostgreSQL 18 changed pg_noreturn. */
 #define PGRAFT_NORETURN __attribute__((noreturn))
 

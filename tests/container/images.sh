@@ -8,7 +8,8 @@ suite=trixie
 base=${PGRAFT_TEST_BASE_IMAGE:-debian:$suite}
 export DOCKER_BUILDKIT=0
 # shellcheck disable=SC2034 # for the scripts that run "make deb"
-package_sources=(LICENSE META.json Makefile README.md docs java native packaging pgraft.control pom.xml scripts sql)
+package_sources=(LICENSE Makefile README.md VERSION docs java native packaging pgraft.control pom.xml scripts sql)
+builder_options=()
 
 say() {
 	printf '%s\n' "$*" >&2
@@ -94,13 +95,13 @@ find_packages() {
 
 # builder IMAGE COMMAND FILE…: creates a container that runs the command on a copy of these sources in /src, and prints
 # its id. The container shares the local Maven repository. The variable "network" selects its network; the default is
-# the host's.
+# the host's. The array builder_options has further options for Docker.
 builder() {
 	local image=$1 command=$2 container copy repository=$HOME/.m2/repository
 	shift 2
 	mkdir -p "$repository"
-	container=$(docker create --network "${network:-host}" --volume "$repository:/root/.m2/repository" "$image" \
-		sh -c "cd /src && $command")
+	container=$(docker create --network "${network:-host}" --volume "$repository:/root/.m2/repository" \
+		"${builder_options[@]}" "$image" sh -c "cd /src && $command")
 	copy=$(mktemp -d)
 	mkdir "$copy/src"
 	(cd "$REPO" && cp -a --parents "$@" "$copy/src/")

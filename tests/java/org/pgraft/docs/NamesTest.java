@@ -44,7 +44,7 @@ final class NamesTest {
     @Test
     void when_a_page_names_a_make_target_then_it_exists() throws IOException {
         Set<String> targets = Files.readAllLines(Path.of("Makefile")).stream()
-                .filter(line -> line.matches("[a-z]+:.*"))
+                .filter(line -> line.matches("[a-z0-9]+:.*"))
                 .map(line -> line.replaceFirst(":.*", ""))
                 .collect(Collectors.toSet());
         check(MAKE, 20, name -> targets.contains(name.group(2)));

@@ -10,27 +10,19 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** All files that contain the version or the status of pgraft agree. */
+/** The files that cannot take the version from the file VERSION agree with it, and on the status of pgraft. */
 final class ReleaseTest {
     @Test
     void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
-        final String version = first("pom.xml", "<artifactId>pgraft</artifactId>\\s*<version>([^<]+)</version>");
-        assertEquals(version, first("pgraft.control", "default_version = '([^']+)'"));
-        assertEquals(version, first("native/prelude.h", "PGRAFT_VERSION\\s+\"(.*)\""));
-        assertEquals(version, first("CHANGELOG.md", "## (\\S+)"));
-        assertEquals(version, first("SECURITY.md", "Version (\\S+)"));
-        assertEquals(version + ".0", first("packaging/debian/changelog", "pgraft \\((.*?)\\)"));
-        assertEquals(version, first("native/pgxs.mk", "extension/pgraft--(.*)\\.sql"));
-
-        final String meta = Files.readString(Path.of("META.json"));
-        final Matcher versions =
-                Pattern.compile("\"version\": \"([^\"]+)\"").matcher(meta.substring(0, meta.indexOf("meta-spec")));
-        int count = 0;
-        while (versions.find()) {
-            assertEquals(version + ".0", versions.group(1), "PGXN requires three numbers");
-            count++;
-        }
-        assertEquals(2, count, "versions of the distribution and of the extension");
+        final String release = first("VERSION", "^(\\d+\\.\\d+\\.\\d+)\n\\z");
+        final String extension = release.substring(0, release.lastIndexOf('.'));
+        assertEquals(extension, first("pgraft.control", "default_version = '([^']+)'"));
+        assertEquals(extension, first("SECURITY.md", "Version (\\S+)"));
+        assertEquals(release.endsWith(".0") ? extension : release, first("CHANGELOG.md", "## (\\S+)"));
+        assertEquals(release, first("packaging/helm/pgraft/Chart.yaml", "\nversion: (.*)"));
+        assertEquals(release, first("META.json", "\n  \"version\": \"(.*)\""));
+        // PGXN requires three numbers.
+        assertEquals(extension + ".0", first("META.json", "(?s)\"provides\".*?\"version\": \"(.*?)\""));
         assertTrue(Files.exists(Path.of(first("META.json", "\"file\": \"(.*)\""))));
     }
 
