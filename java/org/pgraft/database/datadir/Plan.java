@@ -130,6 +130,8 @@ public record Plan(List<Step> steps) {
 
     /** Removes the plan, if no step was carried out yet. */
     public static void cancel(ServerFiles files) throws IOException {
+        // Only the version that has written a plan knows whether it can be given up.
+        read(files);
         new Plan(List.of()).write(files);
     }
 }

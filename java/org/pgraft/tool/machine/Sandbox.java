@@ -125,8 +125,12 @@ public record Sandbox(
                     "Create one with pgraft sandbox init, or select another with --dir.");
         }
         final Path directory = path.toRealPath();
-        final Path file = directory.resolve(FILE);
         PathTrust.userOf(path.resolve(FILE)).become();
+        return read(directory);
+    }
+
+    static Sandbox read(Path directory) throws IOException {
+        final Path file = directory.resolve(FILE);
         final List<String> lines = Files.readAllLines(file);
         try {
             final Path sockets = Path.of(values(lines, "sockets=").get(0));

@@ -131,12 +131,7 @@ final class ClusterVersionTest extends StoreFixture {
     @Test
     void when_the_store_has_a_later_version_then_it_is_not_opened() {
         store.close();
-        TestStore.alter(directory, (tables, txn) -> {
-            final Counters counters = new Counters();
-            counters.load(txn, tables.meta());
-            counters.set(Counter.VERSION, NEXT.number());
-            counters.save(txn, tables.meta());
-        });
+        TestStore.setVersion(directory, NEXT);
 
         final String message = "the store needs pgraft " + NEXT + ", but this is pgraft " + Version.CURRENT;
         assertEquals(message, laterVersion(this::reopen));

@@ -19,6 +19,7 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.WireReader;
 import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.shared.version.Version;
 
 /** A store with helpers that apply requests as log entries. Each request is one entry unless a test builds a batch. */
 public final class TestStore implements AutoCloseable {
@@ -50,6 +51,16 @@ public final class TestStore implements AutoCloseable {
             }
             tables.env().sync(true);
         }
+    }
+
+    /** Marks a closed store as written by another version. */
+    public static void setVersion(Path directory, Version version) {
+        alter(directory, (tables, txn) -> {
+            final Counters counters = new Counters();
+            counters.load(txn, tables.meta());
+            counters.set(Counter.VERSION, version.number());
+            counters.save(txn, tables.meta());
+        });
     }
 
     /** Overwrites all pages except the first two, which LMDB needs to open the file. Every read then fails. */

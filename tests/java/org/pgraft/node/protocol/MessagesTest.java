@@ -60,11 +60,11 @@ import org.pgraft.shared.postgres.WalEnd;
 
 /** The protobuf messages: complete, from a later version, and malformed. */
 final class MessagesTest {
-    private interface Decoder {
+    interface Decoder {
         Object decode(ByteBuffer bytes) throws PgraftException;
     }
 
-    private record Sample(Object value, ByteBuffer bytes, Decoder decoder) {}
+    record Sample(Object value, ByteBuffer bytes, Decoder decoder) {}
 
     private final Random random = new Random(1);
 
@@ -178,7 +178,7 @@ final class MessagesTest {
     }
 
     /** All values are random, so that a forgotten or exchanged field is detected. */
-    private List<Sample> samples() throws Exception {
+    List<Sample> samples() throws Exception {
         final FailoverState state = state();
         final FailoverReport report = new FailoverReport(server(), flag(), number(), flushed());
         final LeaderView view = view();

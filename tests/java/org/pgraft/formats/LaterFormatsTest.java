@@ -1,0 +1,165 @@
+package org.pgraft.formats;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.worker.engine.TestEngine.request;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
+import org.apache.ratis.proto.RaftProtos.StateMachineLogEntryProto;
+import org.apache.ratis.protocol.ClientId;
+import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
+import org.junit.jupiter.api.Test;
+import org.pgraft.consensus.backup.BackupFacts;
+import org.pgraft.consensus.backup.BackupFile;
+import org.pgraft.consensus.peer.PeerMessage.Answer;
+import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.consensus.ratis.storage.Segments;
+import org.pgraft.harness.Ports;
+import org.pgraft.node.protocol.Batch;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.Op;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.EngineException;
+import org.pgraft.node.runtime.EngineStatus.Phase;
+import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.store.DetachedStore;
+import org.pgraft.store.LogPosition;
+import org.pgraft.store.TestStore;
+import org.pgraft.tool.machine.NodeFiles;
+import org.pgraft.worker.engine.EngineFixture;
+import org.pgraft.worker.engine.TestEngine;
+
+/** Files, log entries and messages of a later version are refused, and nothing is lost. */
+final class LaterFormatsTest extends EngineFixture {
+    private static final ByteBuffer UNKNOWN = request(99).done();
+
+    @Test
+    void when_the_committed_log_has_an_unknown_entry_then_the_engine_stops_and_can_start_again() throws Exception {
+        TestEngine engine = SampleMember.engine(temp, SampleMember.CLUSTER, Ports.take());
+        engines.add(engine.start());
+        engine.init();
+        engine.put("before", "1");
+        SampleMember.stop(engine, temp);
+        List<LogEntryProto> log = SampleMember.log(temp);
+        writeLog(log, UNKNOWN);
+        for (int start = 0; start < 2; start++) {
+            EngineException failure = failureOf(engine);
+            assertEquals(LaterVersionException.HINT, failure.hint(), failure.getMessage());
+            assertTrue(failure.getMessage().startsWith("log entry " + log.size() + " needs a later version of pgraft"));
+            SampleMember.stop(engine, temp);
+        }
+        // A later version would understand the entry.
+        for (Path file : DurableFile.list(SampleMember.firstSegment(temp).getParent())) {
+            if (file.getFileName().toString().startsWith("log_")) {
+                Files.delete(file);
+            }
+        }
+        writeLog(log, request(1).text("after").text("2").i64(0).u8(0).done());
+        engine.start();
+        assertEquals(List.of("1", "2"), List.of(engine.get("before"), engine.get("after")));
+        assertTrue(Files.exists(temp.resolve(SampleMember.DIRECTORY).resolve("store/1")), "the store was rebuilt");
+    }
+
+    @Test
+    void when_the_leader_receives_unknown_messages_then_it_refuses_them_and_continues() throws Exception {
+        int port = Ports.take();
+        TestEngine engine = SampleMember.engine(temp, SampleMember.CLUSTER, port);
+        engines.add(engine.start());
+        engine.init();
+        ByteBuffer put = request(1).text("forwarded").text("1").i64(0).u8(0).done();
+        Answer answer = SampleMember.send(port, SampleMember.forward(1, put, UNKNOWN));
+        assertEquals(Verdict.REFUSED, answer.verdict());
+        assertEquals("request 99 is not supported by this node", answer.reason());
+        byte[] unknownKind = SampleMember.forward(2, put);
+        unknownKind[1] = 99;
+        assertEquals(Verdict.REFUSED, SampleMember.send(port, unknownKind).verdict());
+        assertNull(engine.get("forwarded"));
+
+        assertEquals(
+                Verdict.ANSWERED,
+                SampleMember.send(port, SampleMember.forward(3, put)).verdict());
+        assertEquals("1", engine.get("forwarded"));
+        assertEquals(Optional.empty(), engine.engine().failure());
+        SampleMember.stop(engine, temp);
+        for (LogEntryProto entry : SampleMember.log(temp)) {
+            if (entry.hasStateMachineLogEntry()) {
+                ByteBuffer batch = entry.getStateMachineLogEntry().getLogData().asReadOnlyByteBuffer();
+                assertFalse(Batch.decode(batch).requests().contains(UNKNOWN));
+            }
+        }
+    }
+
+    @Test
+    void when_a_backup_has_a_later_store_then_it_is_refused_and_the_node_is_unchanged() throws Exception {
+        Path store = temp.resolve("later");
+        TestStore.create(store).close();
+        TestStore.setVersion(store, Formats.LATER);
+        Path file = temp.resolve("backup");
+        BackupFacts facts = new BackupFacts("old", 1, new LogPosition(1, 1), 1, 0, 0, 0);
+        BackupFile.write(file, facts, DetachedStore.file(store), () -> false);
+        byte[] before = Files.readAllBytes(file);
+        TestEngine engine = SampleMember.engine(temp, "new", Ports.take());
+        engines.add(engine.start());
+        for (Op op : List.of(Op.Local.BACKUP_VERIFY, Op.Local.RESTORE)) {
+            Failure failure = assertThrows(
+                            PgraftException.class,
+                            () -> engine.call(request(op.code()).text(file.toString())))
+                    .failure();
+            assertEquals(SqlState.NOT_SUPPORTED, failure.sqlState());
+            assertEquals(Formats.needsLater("the store"), failure.message());
+        }
+        assertArrayEquals(before, Files.readAllBytes(file));
+        assertEquals(Phase.WAITING, engine.engine().status().phase());
+    }
+
+    @Test
+    void when_the_identity_has_a_later_version_then_the_tool_refuses_it() throws Exception {
+        String text = "version=" + Formats.LATER + "\nmember=true\nnode_id=1\n";
+        Path identity = Files.writeString(temp.resolve("identity"), text);
+        Path marker = Files.writeString(temp.resolve("pgraft.identity"), text);
+        NodeFiles files = new NodeFiles(temp, temp);
+        assertEquals(
+                Formats.needsLater("file \"" + identity + "\""),
+                assertThrows(LaterVersionException.class, files::isMember).getMessage());
+        assertEquals(
+                Formats.needsLater("file \"" + marker + "\""),
+                assertThrows(LaterVersionException.class, files::hasMemberData).getMessage());
+    }
+
+    private static EngineException failureOf(TestEngine engine) throws Exception {
+        try {
+            engine.start();
+        } catch (EngineException e) {
+            return e;
+        }
+        TestEngine.await("the failure", () -> engine.engine().failure().isPresent());
+        return engine.engine().failure().orElseThrow();
+    }
+
+    /** Writes the log with one more entry. The only member commits it at its next start. */
+    private void writeLog(List<LogEntryProto> log, ByteBuffer request) throws IOException {
+        ByteBuffer batch = new Batch(9, 1, 1, 0, List.of(request)).encode();
+        List<LogEntryProto> entries = new ArrayList<>(log);
+        entries.add(LogEntryProto.newBuilder()
+                .setTerm(log.get(log.size() - 1).getTerm())
+                .setIndex(log.size())
+                .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
+                        .setClientId(ClientId.randomId().toByteString())
+                        .setLogData(ByteString.copyFrom(batch)))
+                .build());
+        Files.write(SampleMember.firstSegment(temp), Segments.of(entries));
+    }
+}
