@@ -1,12 +1,10 @@
 package org.pgraft.store;
 
-import org.pgraft.node.protocol.AdminRequest;
-import org.pgraft.shared.version.LaterVersionException;
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.lmdbjava.Txn;
+import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.BatchResult;
 import org.pgraft.node.protocol.Failure;
@@ -20,15 +18,16 @@ import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.CorruptFileException;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 
 /**
  * Applies log entries in a write transaction.
  *
  * <p>The result depends only on the entry and the state before it, never on a clock, a random value or the local node.
- * So all nodes have the same state after each entry. A rejected request has an error as its response, the
- * same on all nodes. An entry that this node cannot decode has no result, because other members may have applied it.
- * This and any other failure is an exception: the transaction must then not be committed, and this object
- * must not be used again.
+ * So all nodes have the same state after each entry. A rejected request has an error as its response, the same on all
+ * nodes. An entry that this node cannot decode has no result, because other members may have applied it. This and any
+ * other failure is an exception: the transaction must then not be committed, and this object must not be used again.
  *
  * <p>Not thread-safe; apply thread only.
  */
@@ -97,7 +96,8 @@ final class Applier {
             case REPEATED -> storedResult(txn, batch);
             case TOO_OLD -> tooOld(batch, at);
             case NEW -> {
-                final BatchResult result = new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses(requests));
+                final BatchResult result =
+                        new BatchResult(at.index(), at.term(), new Run(txn, at, batch).responses(requests));
                 if (!members.retired(batch.node(), batch.start())) {
                     dedupe.store(txn, batch, result.encode());
                 }

@@ -1,6 +1,7 @@
 package org.pgraft.store;
 
 import org.pgraft.shared.version.Version;
+
 /** The counters in the table "meta". Each is stored under its name, in 8 bytes. */
 enum Counter {
     /** The version of the cluster, and so of the layout. It is read first, and its format never changes. */

@@ -1,13 +1,13 @@
 package org.pgraft.store;
 
 import java.io.UncheckedIOException;
-import org.pgraft.shared.version.LaterVersionException;
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
 import org.pgraft.shared.os.CorruptFileException;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 
 /**
  * The values of {@link Counter}: in memory while an entry is applied, and in the table "meta" afterwards.

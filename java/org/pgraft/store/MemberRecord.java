@@ -1,9 +1,9 @@
 package org.pgraft.store;
 
-import org.pgraft.shared.version.Version;
 import java.net.InetSocketAddress;
 import java.util.UUID;
 import org.pgraft.node.protocol.Request;
+import org.pgraft.shared.version.Version;
 
 /**
  * The replicated record of a node.
@@ -36,7 +36,15 @@ public record MemberRecord(
 
     static MemberRecord neverStarted(Request.NodeRemoved request) {
         return new MemberRecord(
-                request.node(), NO_DIRECTORY, NO_START, request.host(), request.port(), "", Version.V1_0, false, NO_START);
+                request.node(),
+                NO_DIRECTORY,
+                NO_START,
+                request.host(),
+                request.port(),
+                "",
+                Version.V1_0,
+                false,
+                NO_START);
     }
 
     /** The same member at another address. */

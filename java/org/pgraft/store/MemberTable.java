@@ -1,11 +1,9 @@
 package org.pgraft.store;
 
-import java.util.stream.Collectors;
-import org.pgraft.shared.version.LaterVersionException;
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.lmdbjava.Cursor;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.Txn;
@@ -17,6 +15,8 @@ import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.shared.os.CorruptFileException;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 
 /**
  * All current and former members. Also decides whether a node that starts may participate: it must have its own

@@ -1,7 +1,5 @@
 package org.pgraft.store;
 
-import org.pgraft.shared.version.LaterVersionException;
-import org.pgraft.shared.version.Version;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -18,6 +16,8 @@ import org.pgraft.node.protocol.BatchResult;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 
 /**
  * The replicated state machine, in LMDB. It contains the keys with their history, TTL leases, grants on keys, members,

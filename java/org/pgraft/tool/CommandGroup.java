@@ -1,9 +1,9 @@
 package org.pgraft.tool;
 
-import org.pgraft.tool.cluster.ConfirmVersionCommand;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.pgraft.tool.cluster.ConfirmVersionCommand;
 import org.pgraft.tool.cluster.FailoverCommand;
 import org.pgraft.tool.cluster.HistoryCommand;
 import org.pgraft.tool.cluster.PauseCommand;
@@ -63,7 +63,7 @@ record CommandGroup(String title, List<Map.Entry<String, Class<?>>> commands) {
                             Map.entry("pause", PauseCommand.class),
                             Map.entry("resume", ResumeCommand.class),
                             Map.entry("upgrade", UpgradeCommand.class),
-Map.entry("confirm-version", ConfirmVersionCommand.class),
+                            Map.entry("confirm-version", ConfirmVersionCommand.class),
                             Map.entry("rotate", RotateCommand.class))),
             new CommandGroup(
                     "Repair and recovery",

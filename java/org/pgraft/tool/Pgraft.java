@@ -1,6 +1,5 @@
 package org.pgraft.tool;
 
-import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
@@ -11,6 +10,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.pgraft.shared.version.LaterVersionException;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;

@@ -1,12 +1,10 @@
 package org.pgraft.consensus.backup;
 
-import org.pgraft.node.protocol.SqlState;
-import java.util.Optional;
-import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -14,10 +12,12 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.StoreFailedException;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.version.LaterVersionException;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.Store;
 import org.pgraft.store.StoreClosedException;

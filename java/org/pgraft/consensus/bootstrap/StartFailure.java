@@ -21,7 +21,8 @@ public final class StartFailure {
 
     /** The error message for an exception, taken from the first known cause. */
     public static EngineException of(Exception e, Settings settings, Path root) {
-        final Optional<EngineException> found = EngineException.ofLaterVersion(e).or(() -> DiskError.of(e, root));
+        final Optional<EngineException> found =
+                EngineException.ofLaterVersion(e).or(() -> DiskError.of(e, root));
         if (found.isPresent()) {
             return found.get();
         }

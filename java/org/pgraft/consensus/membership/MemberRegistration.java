@@ -1,7 +1,6 @@
 package org.pgraft.consensus.membership;
 
 import java.io.IOException;
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -18,6 +17,7 @@ import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.node.settings.Settings;
+import org.pgraft.shared.version.Version;
 import org.pgraft.store.MemberRecord;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

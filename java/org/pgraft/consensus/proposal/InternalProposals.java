@@ -1,8 +1,5 @@
 package org.pgraft.consensus.proposal;
 
-import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Requests;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -11,7 +8,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.node.protocol.BatchResult;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
+import org.pgraft.node.protocol.Requests;
+import org.pgraft.node.protocol.Responses;
 
 /**
  * Appends entries of the engine: leases, members, compactions. They bypass the queue of session requests, so that they
@@ -47,8 +47,8 @@ public final class InternalProposals {
         } catch (PgraftException e) {
             return Responses.failed(e.failure());
         }
-        final PendingProposal write = new PendingProposal(
-                bytes, true, batches.clock().nanos() + timeoutNanos, new CompletableFuture<>());
+        final PendingProposal write =
+                new PendingProposal(bytes, true, batches.clock().nanos() + timeoutNanos, new CompletableFuture<>());
         batches.thread().execute(() -> batches.propose(List.of(write), via, this::deliver));
         return write.response().thenApplyAsync(Function.identity(), callbacks);
     }

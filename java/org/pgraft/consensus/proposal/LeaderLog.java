@@ -1,7 +1,5 @@
 package org.pgraft.consensus.proposal;
 
-import org.pgraft.node.protocol.Request;
-import org.pgraft.node.protocol.AdminRequest;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
@@ -14,11 +12,13 @@ import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.BatchResult;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.runtime.BootClock;
 import org.slf4j.Logger;

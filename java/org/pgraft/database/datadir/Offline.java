@@ -1,6 +1,5 @@
 package org.pgraft.database.datadir;
 
-import org.pgraft.shared.version.LaterVersionException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -11,6 +10,7 @@ import org.pgraft.database.datadir.Plan.Action;
 import org.pgraft.database.datadir.Plan.Step;
 import org.pgraft.database.datadir.ServerFiles.Kind;
 import org.pgraft.shared.postgres.WalEnd;
+import org.pgraft.shared.version.LaterVersionException;
 
 /** Carries out the {@link Plan} in the data directory of a stopped server. */
 public final class Offline {

@@ -1,12 +1,12 @@
 package org.pgraft.database.datadir;
 
-import org.pgraft.shared.version.Version;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.pgraft.shared.version.Version;
 
 /**
  * What remains to be done in the data directory before the server can start. It is a file, so a start after a crash

@@ -63,9 +63,7 @@ public record Promotion(
 
     /** Whether the winner can lack commits that must be kept. With asynchronous replication, their loss is accepted. */
     boolean mayLackCommits() {
-        return reason == Reason.FORCED
-                || reason == Reason.OUTDATED
-                || reason == Reason.RESTORED;
+        return reason == Reason.FORCED || reason == Reason.OUTDATED || reason == Reason.RESTORED;
     }
 
     Promotion asOutdated() {

@@ -1,11 +1,11 @@
 package org.pgraft.node.identity;
 
-import org.pgraft.shared.version.Version;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
 import java.util.stream.Collectors;
+import org.pgraft.shared.version.Version;
 
 /**
  * The owner of a data directory. A member's votes and acknowledged entries are stored in exactly one directory. A copy,
@@ -50,12 +50,22 @@ public record Identity(
                 false,
                 Map.of(),
                 Map.of(),
-                ClusterGeneration.FIRST, Version.V1_0);
+                ClusterGeneration.FIRST,
+                Version.V1_0);
     }
 
     Identity inRun(long begun) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, begun, member, members, peerDirectories, generation, version);
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                begun,
+                member,
+                members,
+                peerDirectories,
+                generation,
+                version);
     }
 
     Identity asMember(Optional<UUID> removed) {
@@ -68,7 +78,8 @@ public record Identity(
                 true,
                 members,
                 peerDirectories,
-                generation, version);
+                generation,
+                version);
     }
 
     Identity withMembers(Map<Integer, String> current) {
@@ -77,7 +88,8 @@ public record Identity(
     }
 
     Identity in(ClusterGeneration changed) {
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed, version);
+        return new Identity(
+                clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed, version);
     }
 
     Identity in(Version raised) {

@@ -1,6 +1,5 @@
 package org.pgraft.node.identity;
 
-import org.pgraft.shared.version.Version;
 import java.io.IOException;
 import java.io.StringReader;
 import java.nio.charset.StandardCharsets;
@@ -22,6 +21,7 @@ import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.version.Version;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -77,7 +77,7 @@ public final class IdentityFiles {
             return files;
         } catch (IOException e) {
             throw EngineException.ofLaterVersion(e)
-.or(() -> DiskError.of(e, directory))
+                    .or(() -> DiskError.of(e, directory))
                     .orElseGet(() -> new EngineException(
                             "could not read or write the node's identity: " + e,
                             "Check the permissions of \"" + directory + "\" and \"" + pgdata + "\".",
@@ -348,7 +348,8 @@ public final class IdentityFiles {
         }
         try {
             // A later version can have another checksum.
-            final Version version = Version.parse(required(properties, "version")).requireKnown("file \"" + file + "\"");
+            final Version version =
+                    Version.parse(required(properties, "version")).requireKnown("file \"" + file + "\"");
             if (!required(properties, CHECKSUM).equals(checksum(properties))) {
                 throw new IllegalArgumentException("invalid checksum");
             }
@@ -366,7 +367,7 @@ public final class IdentityFiles {
                             Long.parseLong(properties.getProperty("generation", "0")),
                             Long.parseLong(properties.getProperty("previous_generation", "0")),
                             Boolean.parseBoolean(properties.getProperty("changing_generation"))),
-version));
+                    version));
         } catch (IllegalArgumentException e) {
             throw corrupted(file, e);
         }

@@ -1,7 +1,7 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
+import org.pgraft.shared.version.Version;
 
 /**
  * Requests of administrators about the cluster, its members, and the log, store and backups of one node. Where no
@@ -70,7 +70,8 @@ public sealed interface AdminRequest extends Request {
         public void requireKnown() throws PgraftException {
             if (version.isAfter(Version.CURRENT)) {
                 throw new PgraftException(
-                        SqlState.WRONG_STATE, "not all members run pgraft " + version + "; one runs " + Version.CURRENT);
+                        SqlState.WRONG_STATE,
+                        "not all members run pgraft " + version + "; one runs " + Version.CURRENT);
             }
         }
 
@@ -79,7 +80,10 @@ public sealed interface AdminRequest extends Request {
                 return new ConfirmVersion(Version.parse(in.text()));
             } catch (IllegalArgumentException e) {
                 throw new PgraftException(
-                        SqlState.BAD_ARGUMENT, e.getMessage(), "", "Use a version without a patch number, such as 1.0.");
+                        SqlState.BAD_ARGUMENT,
+                        e.getMessage(),
+                        "",
+                        "Use a version without a patch number, such as 1.0.");
             }
         }
     }

@@ -1,7 +1,7 @@
 package org.pgraft.node.protocol;
 
-import java.util.ArrayList;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 
 /**

@@ -1,9 +1,9 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.shared.version.Version;
 import static org.pgraft.shared.version.Version.V1_0;
 
 import java.util.Locale;
+import org.pgraft.shared.version.Version;
 
 /**
  * The operations, grouped by the component that carries them out. Each group has one {@code switch} without a default
@@ -24,13 +24,11 @@ public sealed interface Op {
         COMPACT(5, V1_0, Access.SESSION, Request.Compact.class, in -> new Request.Compact(in.i64())),
         RESET(6, V1_0, Access.KEYS, Request.Reset.class, in -> new Request.Reset()),
         LEASE_GRANT(7, V1_0, Access.SESSION, LeaseRequest.Grant.class, LeaseRequest.Grant::read),
-        LEASE_REVOKE(
-                8, V1_0, Access.SESSION, LeaseRequest.Revoke.class, in -> new LeaseRequest.Revoke(in.i64())),
+        LEASE_REVOKE(8, V1_0, Access.SESSION, LeaseRequest.Revoke.class, in -> new LeaseRequest.Revoke(in.i64())),
         LOG_APPEND(10, V1_0, Access.SESSION, Request.LogAppend.class, Request.LogAppend::read),
         KEY_GRANT(12, V1_0, Access.SESSION, GrantRequest.Grant.class, GrantRequest.Grant::read),
         KEY_REVOKE(13, V1_0, Access.SESSION, GrantRequest.Revoke.class, GrantRequest.Revoke::read),
-        KEY_ENFORCE(
-                14, V1_0, Access.SESSION, GrantRequest.Enforce.class, in -> new GrantRequest.Enforce(in.flag())),
+        KEY_ENFORCE(14, V1_0, Access.SESSION, GrantRequest.Enforce.class, in -> new GrantRequest.Enforce(in.flag())),
         CONFIRM_VERSION(15, V1_0, Access.SESSION, AdminRequest.ConfirmVersion.class, AdminRequest.ConfirmVersion::read),
         ACQUIRE(20, V1_0, Access.ENGINE, Request.Acquire.class, Request.Acquire::read),
         RELEASE(21, V1_0, Access.ENGINE, Request.Release.class, Request.Release::read),

@@ -1,9 +1,9 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
-import org.pgraft.node.proto.ConfigProtos.ConfigurationProto;
-import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
 import java.nio.ByteBuffer;
+import org.apache.ratis.thirdparty.com.google.protobuf.Parser;
+import org.pgraft.node.proto.ConfigProtos.ConfigurationProto;
+import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
 
 /**
  * Replaces a replicated record if it still has the previous version. Body: new version (8), state. Response: log index

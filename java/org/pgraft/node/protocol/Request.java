@@ -1,6 +1,5 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.shared.version.Version;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -10,6 +9,7 @@ import org.pgraft.node.proto.MemberProtos.AcquireProto;
 import org.pgraft.node.proto.MemberProtos.NodeRemovedProto;
 import org.pgraft.node.proto.MemberProtos.NodeStartProto;
 import org.pgraft.node.proto.MemberProtos.ReleaseProto;
+import org.pgraft.shared.version.Version;
 
 /**
  * A request from a session or from the engine. Wire format: version (1 byte), operation (1), body. Each record

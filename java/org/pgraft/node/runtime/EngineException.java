@@ -2,6 +2,7 @@ package org.pgraft.node.runtime;
 
 import java.util.Optional;
 import org.pgraft.shared.version.LaterVersionException;
+
 /** The engine cannot start or continue. */
 public class EngineException extends Exception {
     private static final long serialVersionUID = 1L;

@@ -1,7 +1,7 @@
 package org.pgraft.node.runtime;
 
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
 
 /**
  * The status of the engine and the cluster at one time. Immutable. It is created from live state on each request.

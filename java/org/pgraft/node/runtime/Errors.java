@@ -1,11 +1,11 @@
 package org.pgraft.node.runtime;
 
-import org.pgraft.node.protocol.Op;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.HostPort;
 

@@ -15,8 +15,8 @@ public final class Latencies {
         0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5
     };
 
-    private final Histogram commit =
-            histogram("pgraft_log_commit_seconds", "Time from the proposal of a batch until the leader has applied it.");
+    private final Histogram commit = histogram(
+            "pgraft_log_commit_seconds", "Time from the proposal of a batch until the leader has applied it.");
     private final Histogram apply = histogram(
             "pgraft_log_apply_seconds",
             "Time to apply a log entry to the store, or several that are committed at the same time.");

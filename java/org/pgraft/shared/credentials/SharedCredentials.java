@@ -1,6 +1,5 @@
 package org.pgraft.shared.credentials;
 
-import org.pgraft.shared.version.Version;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -11,6 +10,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
+import org.pgraft.shared.version.Version;
 
 /**
  * The credentials that all members have. A rotation takes three steps: accept a new generation, use it, and forget the

@@ -1,6 +1,7 @@
 package org.pgraft.shared.version;
 
 import java.io.IOException;
+
 /**
  * A version of pgraft without its patch number, such as 1.0. All releases of a version have the same log entries, files
  * and SQL objects. The cluster has a version, too, as in etcd: members write only what that version understands.
@@ -14,7 +15,7 @@ public record Version(int number) implements Comparable<Version> {
     /** The first version. An empty store has it. */
     public static final Version V1_0 = new Version(100);
 
-    /** The version of this build, as in {@code pgraft.control}. */
+    /** The version of this build, as in the file {@code VERSION}. */
     public static final Version CURRENT = V1_0;
 
     /**
@@ -27,7 +28,8 @@ public record Version(int number) implements Comparable<Version> {
             throw new IllegalArgumentException("invalid version \"" + text + "\"");
         }
         final int dot = text.indexOf('.');
-        return new Version(Integer.parseInt(text.substring(0, dot)) * MINORS + Integer.parseInt(text.substring(dot + 1)));
+        return new Version(
+                Integer.parseInt(text.substring(0, dot)) * MINORS + Integer.parseInt(text.substring(dot + 1)));
     }
 
     /**

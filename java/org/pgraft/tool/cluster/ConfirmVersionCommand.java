@@ -97,8 +97,8 @@ public final class ConfirmVersionCommand implements Action {
                 continue;
             }
             // With this name, the server runs no login triggers.
-            try (Session session = Session.open(
-                    primary.with("application_name", "pgraft").with("dbname", database.text("datname")))) {
+            try (Session session =
+                    Session.open(primary.with("application_name", "pgraft").with("dbname", database.text("datname")))) {
                 if (session.is(OUTDATED, version)) {
                     update(session, version);
                     out.say("updated the extension in the database " + name);

@@ -1,6 +1,5 @@
 package org.pgraft.tool.machine;
 
-import org.pgraft.shared.version.Version;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -17,6 +16,7 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.HostPort;
+import org.pgraft.shared.version.Version;
 import org.pgraft.tool.cli.Plan;
 
 /** The files that the worker keeps about its membership; see {@code org.pgraft.node.identity.IdentityFiles}. */

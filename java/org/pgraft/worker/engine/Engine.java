@@ -566,7 +566,7 @@ public final class Engine {
         final EngineException known = cause instanceof EngineException exception
                 ? exception
                 : EngineException.ofLaterVersion(cause)
-.or(() -> DiskError.of(cause, files.root()))
+                        .or(() -> DiskError.of(cause, files.root()))
                         .orElseGet(() -> new EngineException(
                                 "the pgraft engine failed: " + cause,
                                 "Check the server log for the reason. The node restarts automatically.",

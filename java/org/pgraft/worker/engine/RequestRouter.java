@@ -1,7 +1,5 @@
 package org.pgraft.worker.engine;
 
-import org.pgraft.store.Store;
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -25,6 +23,8 @@ import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.RequestCounters;
+import org.pgraft.shared.version.Version;
+import org.pgraft.store.Store;
 
 /**
  * Passes each request of a session to the component that carries it out: the proposal queue, the leader, or a handler

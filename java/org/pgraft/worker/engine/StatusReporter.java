@@ -1,11 +1,10 @@
 package org.pgraft.worker.engine;
 
-import org.pgraft.store.MemberRecord;
-import java.util.stream.Collectors;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
@@ -18,6 +17,7 @@ import org.pgraft.node.runtime.EngineStatus.Role;
 import org.pgraft.node.runtime.EngineStatus.SnapshotStatus;
 import org.pgraft.node.runtime.EngineStatus.StoreStatus;
 import org.pgraft.node.runtime.RequestCounters;
+import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.StoreStats;
 
@@ -129,6 +129,7 @@ final class StatusReporter {
                 stats.usedBytes(),
                 open.version().toString(),
                 open.members().stream()
-                        .collect(Collectors.toMap(MemberRecord::node, member -> member.version().toString())));
+                        .collect(Collectors.toMap(
+                                MemberRecord::node, member -> member.version().toString())));
     }
 }

@@ -1,6 +1,5 @@
 package org.pgraft.worker.http;
 
-import org.pgraft.shared.version.Version;
 import io.prometheus.client.Collector;
 import io.prometheus.client.CounterMetricFamily;
 import io.prometheus.client.GaugeMetricFamily;
@@ -19,6 +18,7 @@ import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.Counters;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.node.runtime.EngineStatus.StoreStatus;
+import org.pgraft.shared.version.Version;
 import org.pgraft.worker.engine.Engine;
 import org.pgraft.worker.shmem.FailoverPage;
 import org.pgraft.worker.shmem.PoolerPage;

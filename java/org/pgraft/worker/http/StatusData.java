@@ -116,7 +116,10 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
     private static List<Map<String, Object>> members(EngineStatus status, Optional<Now> now) {
         return status.members().stream()
                 .sorted(Comparator.comparingInt(MemberStatus::nodeId))
-                .map(member -> member(member, status.store().memberVersions().get(member.nodeId()), now.map(Now::servers).orElse(List.of())))
+                .map(member -> member(
+                        member,
+                        status.store().memberVersions().get(member.nodeId()),
+                        now.map(Now::servers).orElse(List.of())))
                 .toList();
     }
 

@@ -1,7 +1,7 @@
 package org.pgraft.worker.shmem;
 
-import java.util.Map;
 import java.util.List;
+import java.util.Map;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.worker.shmem.Headers.PgraftHealth;
@@ -53,7 +53,8 @@ public final class StatusPage {
     public void engine(EngineStatus status) {
         change(() -> {
             writeEngine(status);
-            writeMembers(status.members(), status.membersAsOfNanos(), status.store().memberVersions());
+            writeMembers(
+                    status.members(), status.membersAsOfNanos(), status.store().memberVersions());
         });
     }
 
@@ -115,13 +116,17 @@ public final class StatusPage {
         memory.write(page + PgraftStatus.QUOTA_BYTES, store.quotaBytes());
         memory.write(page + PgraftStatus.USED_BYTES, store.usedBytes());
         memory.writeText(page + PgraftStatus.CLUSTER_ID, PgraftStatus.CLUSTER_ID_LENGTH, status.clusterId());
-        memory.writeText(page + PgraftStatus.CLUSTER_VERSION, PgraftStatus.CLUSTER_VERSION_LENGTH, store.clusterVersion());
+        memory.writeText(
+                page + PgraftStatus.CLUSTER_VERSION, PgraftStatus.CLUSTER_VERSION_LENGTH, store.clusterVersion());
     }
 
     private void writeMembers(List<MemberStatus> all, long asOf, Map<Integer, String> versions) {
         final int count = Math.min(all.size(), Headers.PGRAFT_MEMBERS_MAX);
         for (int i = 0; i < count; i++) {
-            writeMember(members + i * PgraftMember.SIZEOF, all.get(i), versions.getOrDefault(all.get(i).nodeId(), ""));
+            writeMember(
+                    members + i * PgraftMember.SIZEOF,
+                    all.get(i),
+                    versions.getOrDefault(all.get(i).nodeId(), ""));
         }
         memory.write(page + PgraftStatus.MEMBERS_COUNT, count);
         memory.write(page + PgraftStatus.MEMBERS_ASOF_NS, asOf);

@@ -41,7 +41,10 @@ final class StableNamesTest {
         addMetrics();
         addMessages();
         addHelmValues();
-        add("event", "(?m)^\tpgraft_event_(?!unknown)(\\w+)", read("native/shmem/events.h").toLowerCase(Locale.ROOT));
+        add(
+                "event",
+                "(?m)^\tpgraft_event_(?!unknown)(\\w+)",
+                read("native/shmem/events.h").toLowerCase(Locale.ROOT));
         add("sqlstate", "`([0-9A-Z]{2}[0-9A-Z][0-9][0-9A-Z])`", read("docs/reference/errors.md"));
         add("variable pgraft", "`(PGRAFT_\\w+)`", read("docs/reference/command-line.md"));
         addContainerVariables();

@@ -19,7 +19,8 @@ public record LeaseInterval(int node, long term, long from, long until) {
     /** The intervals of one node, oldest first. */
     public static List<LeaseInterval> history(TestNode node) throws SQLException {
         List<LeaseInterval> leases = new ArrayList<>();
-        for (List<String> row : node.rows("SELECT node_id, term, from_ns, until_ns FROM pgraft_leader_lease_history()")) {
+        for (List<String> row :
+                node.rows("SELECT node_id, term, from_ns, until_ns FROM pgraft_leader_lease_history()")) {
             leases.add(new LeaseInterval(
                     Integer.parseInt(row.get(0)),
                     Long.parseLong(row.get(1)),

@@ -91,8 +91,11 @@ final class ClusterVersionTest extends StoreFixture {
         return Stream.of(
                 Named.of("operation", Wire.request(99).done()),
                 Named.of("version of a request", new WireWriter().u8(2).u8(1).done()),
-                Named.of("longer request", new WireWriter().raw(Wire.put("k", "v")).u8(0).done()),
-                Named.of("flag", Wire.request(1).text("k").text("v").i64(0).u8(1).done()),
+                Named.of(
+                        "longer request",
+                        new WireWriter().raw(Wire.put("k", "v")).u8(0).done()),
+                Named.of(
+                        "flag", Wire.request(1).text("k").text("v").i64(0).u8(1).done()),
                 Named.of("higher limit", Wire.put("k".repeat(1000), "v")),
                 Named.of("request for the leader", new Request.Barrier().encode()),
                 Named.of(
@@ -111,7 +114,9 @@ final class ClusterVersionTest extends StoreFixture {
                                         new Fields()
                                                 .message(
                                                         ConfigurationProto.SETTINGS_FIELD_NUMBER,
-                                                        new Fields().text(1, "jit").unknown())
+                                                        new Fields()
+                                                                .text(1, "jit")
+                                                                .unknown())
                                                 .encode())
                                 .encode()));
     }
@@ -174,7 +179,9 @@ final class ClusterVersionTest extends StoreFixture {
     }
 
     private static ByteBuffer confirm(Version version) {
-        return Wire.request(Op.Log.CONFIRM_VERSION.code()).text(version.toString()).done();
+        return Wire.request(Op.Log.CONFIRM_VERSION.code())
+                .text(version.toString())
+                .done();
     }
 
     private static ByteBuffer start(int node, Version version, long count) {

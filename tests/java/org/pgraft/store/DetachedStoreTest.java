@@ -1,6 +1,5 @@
 package org.pgraft.store;
 
-import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -20,6 +19,7 @@ import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.StoreFailedException;
+import org.pgraft.shared.version.Version;
 import org.pgraft.store.files.SnapshotWriter;
 
 /** Copies of a store: consistency check, and preparation for a new cluster. */
@@ -37,8 +37,9 @@ final class DetachedStoreTest {
         copy = temporary.resolve("copy");
         store.apply(store.batch(new Request.SetQuota(1L << 40).encode()));
         store.apply(store.batch(new Request.Acquire(1, 1, 800).encode()));
-        store.apply(store.batch(
-                new Request.NodeStart(1, new java.util.UUID(1, 2), TestStore.RUN, 0, "host", 7001, "n1", Version.CURRENT).encode()));
+        store.apply(store.batch(new Request.NodeStart(
+                        1, new java.util.UUID(1, 2), TestStore.RUN, 0, "host", 7001, "n1", Version.CURRENT)
+                .encode()));
         store.put("a", "1");
         store.put("a", "2");
         store.put("b", "1");

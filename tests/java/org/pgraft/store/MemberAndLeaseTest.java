@@ -1,6 +1,5 @@
 package org.pgraft.store;
 
-import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -19,6 +18,7 @@ import org.pgraft.node.protocol.Incarnations;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.version.Version;
 
 /** The replicated records of members and of the leader lease. */
 final class MemberAndLeaseTest extends StoreFixture {
@@ -34,8 +34,8 @@ final class MemberAndLeaseTest extends StoreFixture {
     @Test
     void when_a_node_starts_then_it_is_registered_durably() throws Exception {
         store.call(start(OWN, run(1)));
-        final MemberRecord expected =
-                new MemberRecord(NODE, OWN, run(1), "host", 7001, "name", Version.CURRENT, false, MemberRecord.NO_START);
+        final MemberRecord expected = new MemberRecord(
+                NODE, OWN, run(1), "host", 7001, "name", Version.CURRENT, false, MemberRecord.NO_START);
         assertEquals(Optional.of(expected), store.store.member(NODE));
 
         reopen();
@@ -52,7 +52,8 @@ final class MemberAndLeaseTest extends StoreFixture {
 
     @Test
     void when_a_node_starts_with_another_address_then_it_keeps_its_registered_address() throws Exception {
-        final Request.NodeStart first = new Request.NodeStart(NODE, OWN, run(1), 0, "host", 7001, "name", Version.CURRENT);
+        final Request.NodeStart first =
+                new Request.NodeStart(NODE, OWN, run(1), 0, "host", 7001, "name", Version.CURRENT);
         store.call(first.encode());
         store.call(new Request.NodeStart(NODE, OWN, run(2), run(1), "host", 7001, "name", Version.CURRENT)
                 .at(InetSocketAddress.createUnresolved("elsewhere", 7009))

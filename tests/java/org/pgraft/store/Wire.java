@@ -3,7 +3,6 @@ package org.pgraft.store;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
-import java.util.UUID;
 import org.pgraft.node.protocol.LeaseRequest;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;

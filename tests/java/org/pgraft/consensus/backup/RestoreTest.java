@@ -1,6 +1,5 @@
 package org.pgraft.consensus.backup;
 
-import org.pgraft.node.protocol.Fields;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,6 +13,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.harness.Await;
+import org.pgraft.node.protocol.Fields;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.runtime.EngineStatus.Phase;

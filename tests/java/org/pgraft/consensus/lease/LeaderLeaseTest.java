@@ -50,7 +50,9 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
         pass(INTERVAL);
         lease.lost();
         assertEquals(
-                List.of("LEADER_LEASE_ACQUIRED in term 7", "LEADER_LEASE_LOST in term 7: this node is no longer the leader"),
+                List.of(
+                        "LEADER_LEASE_ACQUIRED in term 7",
+                        "LEADER_LEASE_LOST in term 7: this node is no longer the leader"),
                 events.subList(2, events.size()));
     }
 

@@ -1,7 +1,6 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -10,13 +9,10 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.rules.LeaderView.LastingState;
-import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.proto.FailoverProtos.FailoverReportProto;
-import org.pgraft.node.proto.FailoverProtos.FailoverStateProto;
-import org.pgraft.node.proto.FailoverProtos.OrdersProto;
 import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.node.proto.FailoverProtos.ServingProto;
 import org.pgraft.node.protocol.Fields;
@@ -24,8 +20,8 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
- * During an upgrade, members of a later version can report states that this one does not know. It shows them
- * as unknown.
+ * During an upgrade, members of a later version can report states that this one does not know. It shows them as
+ * unknown.
  */
 final class LaterVersionTest {
     /** Replaces a word by another one with the same length. */

@@ -1,7 +1,5 @@
 package org.pgraft.node.identity;
 
-import org.pgraft.shared.version.LaterVersionException;
-import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -22,6 +20,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.consensus.bootstrap.Handshake;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 
 /** Only the node that owns a data directory may use it. */
 class IdentityFilesTest {
@@ -69,7 +69,8 @@ class IdentityFilesTest {
         final byte[] before = Files.readAllBytes(directory.resolve("identity"));
 
         final EngineException refused = assertThrows(EngineException.class, () -> claim("c", 1));
-        assertTrue(refused.getMessage().endsWith("identity\" needs pgraft 9.12, but this is pgraft " + Version.CURRENT));
+        assertTrue(
+                refused.getMessage().endsWith("identity\" needs pgraft 9.12, but this is pgraft " + Version.CURRENT));
         assertEquals(LaterVersionException.HINT, refused.hint());
         assertArrayEquals(before, Files.readAllBytes(directory.resolve("identity")));
     }

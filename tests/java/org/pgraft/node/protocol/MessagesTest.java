@@ -1,6 +1,5 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -57,6 +56,7 @@ import org.pgraft.node.runtime.EngineStatus.Health;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
+import org.pgraft.shared.version.Version;
 
 /** The protobuf messages: complete, from a later version, and malformed. */
 final class MessagesTest {

@@ -1,6 +1,5 @@
 package org.pgraft.node.protocol;
 
-import org.pgraft.shared.version.Version;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import org.pgraft.shared.version.Version;
 
 /** A request of each kind, with the bytes that the C code or the engine sends for it. */
 final class Samples {
@@ -98,9 +98,12 @@ final class Samples {
         all.put(
                 new Request.NodeRemoved(3, "10.0.0.3", 7003),
                 op(23, new Fields().number(1, 3).text(2, "10.0.0.3").number(3, 7003)));
-        final ByteBuffer state = new Fields().number(1, 7).number(2, 3).text(4, SECRET).encode();
+        final ByteBuffer state =
+                new Fields().number(1, 7).number(2, 3).text(4, SECRET).encode();
         all.put(ReplaceRecord.failover(7, state), op(26).i64(7).bytes(state).done());
-        all.put(new AdminRequest.ConfirmVersion(new Version(112)), op(15).text("1.12").done());
+        all.put(
+                new AdminRequest.ConfirmVersion(new Version(112)),
+                op(15).text("1.12").done());
         all.put(
                 new StatusReport(3, 1L << 33, 7, -1, 1000, VALUE),
                 op(

@@ -1,5 +1,6 @@
 package org.pgraft.node.settings;
 
+import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -17,6 +18,7 @@ final class ReleaseTest {
         final String release = first("VERSION", "^(\\d+\\.\\d+\\.\\d+)\n\\z");
         final String extension = release.substring(0, release.lastIndexOf('.'));
         assertEquals(extension, first("pgraft.control", "default_version = '([^']+)'"));
+        assertEquals(extension, Version.CURRENT.toString());
         assertEquals(extension, first("SECURITY.md", "Version (\\S+)"));
         assertEquals(release.endsWith(".0") ? extension : release, first("CHANGELOG.md", "## (\\S+)"));
         assertEquals(release, first("packaging/helm/pgraft/Chart.yaml", "\nversion: (.*)"));

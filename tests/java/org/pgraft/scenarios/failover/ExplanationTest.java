@@ -260,7 +260,10 @@ final class ExplanationTest extends ClusterTest {
                         alone.run("SELECT pgraft_pooler_poll('batch')");
                         return all.run("--json", "doctor").text();
                     },
-                    json -> Tool.jq(".findings[].problem", json).lines().toList().containsAll(expected));
+                    json -> Tool.jq(".findings[].problem", json)
+                            .lines()
+                            .toList()
+                            .containsAll(expected));
             assertFalse(found.contains("not connected to " + primary.name()), found);
             assertEquals(
                     "the pooler web uses PgBouncer 1.18.0. Prepared statements need 1.21 or later.",

@@ -1,8 +1,7 @@
 package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import org.pgraft.harness.Tool;
-import org.pgraft.harness.Await;
+
 import com.github.dockerjava.api.model.Bind;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,11 +12,13 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.pgraft.harness.Await;
 import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Owner;
+import org.pgraft.harness.Tool;
 import org.testcontainers.DockerClientFactory;
 import org.testcontainers.containers.Container.ExecResult;
 import org.testcontainers.containers.ExecConfig;
@@ -127,7 +128,8 @@ abstract class PackageFixture {
     }
 
     /** The last steps of the README. The machine of the application has the token, and the package of the pooler. */
-    static void connectApplication(GenericContainer<?> primary, GenericContainer<?> machine, String options) throws Exception {
+    static void connectApplication(GenericContainer<?> primary, GenericContainer<?> machine, String options)
+            throws Exception {
         root(
                 primary,
                 "runuser -u postgres -- psql -c \"CREATE ROLE app LOGIN PASSWORD 'change-me'\""
@@ -136,7 +138,8 @@ abstract class PackageFixture {
         root(machine, "rmdir /etc/pgraft-pooler");
         String output = root(
                 machine,
-                "pgraft pooler setup " + sql(primary, "SHOW pgraft.address") + " --yes --token-file /root/token " + options);
+                "pgraft pooler setup " + sql(primary, "SHOW pgraft.address") + " --yes --token-file /root/token "
+                        + options);
         assertFalse(output.contains("does not verify"), output);
         // The containers have no systemd.
         root(machine, "setsid pgraft pooler run >/root/pooler.log 2>&1 &");

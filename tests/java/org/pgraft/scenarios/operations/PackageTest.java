@@ -22,7 +22,6 @@ import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.Owner;
-import org.pgraft.harness.Tool;
 import org.testcontainers.containers.GenericContainer;
 import org.testcontainers.containers.Network;
 import org.testcontainers.containers.wait.strategy.Wait;

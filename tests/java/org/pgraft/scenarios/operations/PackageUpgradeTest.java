@@ -65,7 +65,9 @@ final class PackageUpgradeTest extends PackageFixture {
         });
         assertEquals(List.of(), clients.errors());
         clients.assertKept();
-        System.out.printf("%d commits; longest pause: %.1f s%n", clients.count(), clients.longestGap().seconds());
+        System.out.printf(
+                "%d commits; longest pause: %.1f s%n",
+                clients.count(), clients.longestGap().seconds());
         Await.until("there are no problems", () -> root(first, "pgraft doctor").contains("no problems found"));
 
         assertNoWayBack(standby());

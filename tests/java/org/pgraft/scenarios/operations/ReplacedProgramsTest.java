@@ -135,7 +135,8 @@ final class ReplacedProgramsTest extends ClusterTest {
                                     .contains("an update of"));
                     restartPending(cluster);
                     assertEngines(cluster, installedEngine());
-                    Await.until("it is confirmed", () -> cluster.primary().truth("SELECT pgraft_confirm_version('1.1')"));
+                    Await.until(
+                            "it is confirmed", () -> cluster.primary().truth("SELECT pgraft_confirm_version('1.1')"));
                     Await.until("new features work", () -> cluster.primary().truth("SELECT pgraft_kv_compact(0)"));
                     load.awaitMore(20);
                 })

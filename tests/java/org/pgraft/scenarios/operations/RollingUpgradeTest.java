@@ -1,6 +1,5 @@
 package org.pgraft.scenarios.operations;
 
-import org.pgraft.harness.Tool;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,11 +16,12 @@ import org.pgraft.harness.PatchedBuild;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
 /**
- * An upgrade to an invented next version without failover, and members that go back too late. {@link PackageUpgradeTest}
- * has the usual procedure.
+ * An upgrade to an invented next version without failover, and members that go back too late.
+ * {@link PackageUpgradeTest} has the usual procedure.
  */
 @Tag("long")
 @Tag("processes")
@@ -56,7 +56,9 @@ final class RollingUpgradeTest extends ClusterTest {
 
         // Now its directory has the version.
         String identity = late.engineData() + "/identity";
-        Await.until("the file is written", () -> late.host().run("cat", identity).text().contains("version=1.1"));
+        Await.until(
+                "the file is written",
+                () -> late.host().run("cat", identity).text().contains("version=1.1"));
         late.stop("fast");
         String files = checksums(late);
         assertStops(late, older, "identity\" needs pgraft 1.1, but this is pgraft 1.0");
@@ -70,7 +72,8 @@ final class RollingUpgradeTest extends ClusterTest {
 
     /** Before PostgreSQL 17, a session cannot turn off all event triggers. */
     private static void assertUpdateRunsNoTrigger(TestNode node) throws Exception {
-        node.rows("CREATE FUNCTION fail() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END'");
+        node.rows(
+                "CREATE FUNCTION fail() RETURNS event_trigger LANGUAGE plpgsql AS 'BEGIN RAISE division_by_zero; END'");
         node.rows("CREATE EVENT TRIGGER fail ON ddl_command_start EXECUTE FUNCTION fail()");
         if (node.number("SHOW server_version_num") < 170000) {
             node.rows("ALTER EVENT TRIGGER fail ENABLE ALWAYS");

@@ -165,7 +165,8 @@ final class BackupTest extends ClusterTest {
             assertEquals("1", session.text("SELECT keys FROM pgraft_kv_backup(?, 'local')", file));
             try (Statement statement = session.connection().createStatement()) {
                 statement.execute("SET statement_timeout = '1s'");
-                assertThrows(SQLException.class, () -> statement.execute("SELECT pgraft_kv_backup('" + file + ".late')"));
+                assertThrows(
+                        SQLException.class, () -> statement.execute("SELECT pgraft_kv_backup('" + file + ".late')"));
                 assertEquals("08007", statement.getWarnings().getSQLState(), "the file may still be written");
             }
         }

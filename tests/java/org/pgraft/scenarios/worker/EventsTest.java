@@ -50,10 +50,10 @@ final class EventsTest extends ClusterTest {
         }
         assertEquals(
                 List.of(List.of("leader_lease_released", last(before, "leader_lease_acquired"))),
-                before.rows(
-                        "SELECT kind, detail FROM pgraft.events WHERE kind LIKE 'leader_lease%'"
-                                + " ORDER BY id DESC LIMIT 1"));
-        Await.until("an event reports the lease", () -> ("in term " + term).equals(last(after, "leader_lease_acquired")));
+                before.rows("SELECT kind, detail FROM pgraft.events WHERE kind LIKE 'leader_lease%'"
+                        + " ORDER BY id DESC LIMIT 1"));
+        Await.until(
+                "an event reports the lease", () -> ("in term " + term).equals(last(after, "leader_lease_acquired")));
 
         // A worker that crashes does not release its lease.
         after.signal(after.worker(), "ABRT");

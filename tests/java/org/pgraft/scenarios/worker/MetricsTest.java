@@ -66,7 +66,8 @@ public final class MetricsTest extends ClusterTest {
         assertTrue(page.get("pgraft_log_commit_seconds_count") >= 20);
         assertTrue(page.get("pgraft_log_apply_seconds_count") >= 20);
         assertTrue(page.get("pgraft_log_fsync_seconds_count") >= 20);
-        assertEquals(page.get("pgraft_log_fsync_seconds_count"), page.get("pgraft_log_fsync_seconds_bucket{le=\"+Inf\",}"));
+        assertEquals(
+                page.get("pgraft_log_fsync_seconds_count"), page.get("pgraft_log_fsync_seconds_bucket{le=\"+Inf\",}"));
         assertTrue(page.get("pgraft_log_fsync_seconds_sum") > 0);
         for (String family : List.of(
                 "pgraft_queue_depth",
@@ -186,7 +187,8 @@ public final class MetricsTest extends ClusterTest {
                 found -> found.get("pgraft_primary_outage_seconds") > 0
                         && found.get("pgraft_commit_copies") == 2
                         && found.get("pgraft_is_primary") == 1);
-        assertEquals(next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_timeline"));
+        assertEquals(
+                next.number("SELECT max(epoch) FROM pgraft.failover_history"), page.get("pgraft_primary_timeline"));
         assertEquals(0, page.get("pgraft_failover_paused"));
         assertTrue(page.containsKey("pgraft_primary_elected_timestamp_seconds{reason=\"lost\",}"), page::toString);
         assertEquals(0, page.get("pgraft_poolers"));

@@ -254,7 +254,11 @@ final class StatusPageTest {
     }
 
     private static EngineStatus status(String cluster, List<MemberStatus> members, long asOf) {
-        return status(cluster, members, asOf, new EngineStatus.StoreStatus(114, 115, 116, 117, 118, 119, 120, 126, "1.0", Map.of()));
+        return status(
+                cluster,
+                members,
+                asOf,
+                new EngineStatus.StoreStatus(114, 115, 116, 117, 118, 119, 120, 126, "1.0", Map.of()));
     }
 
     private static EngineStatus status(
