@@ -9,7 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.pgraft.worker.engine.TestEngine.request;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -45,6 +47,7 @@ import org.pgraft.worker.engine.TestEngine;
 /** Files, log entries and messages of a later version are refused, and nothing is lost. */
 final class LaterFormatsTest extends EngineFixture {
     private static final ByteBuffer UNKNOWN = request(99).done();
+    private static final String FAILURE = "failure: ";
 
     @Test
     void when_the_committed_log_has_an_unknown_entry_then_the_engine_stops_and_can_start_again() throws Exception {
@@ -55,18 +58,24 @@ final class LaterFormatsTest extends EngineFixture {
         SampleMember.stop(engine, temp);
         List<LogEntryProto> log = SampleMember.log(temp);
         writeLog(log, UNKNOWN);
-        for (int start = 0; start < 2; start++) {
-            EngineException failure = failureOf(engine);
-            assertEquals(LaterVersionException.HINT, failure.hint(), failure.getMessage());
-            assertTrue(failure.getMessage().startsWith("log entry " + log.size() + " needs a later version of pgraft"));
-            SampleMember.stop(engine, temp);
-        }
+        String output = startInAnotherProcess();
+        assertTrue(output.contains(FAILURE + "log entry " + log.size() + " needs a later version of pgraft"), output);
+        assertTrue(output.contains(" " + LaterVersionException.HINT + "\n"), output);
+
         // A later version would understand the entry.
+        StringBuilder segments = new StringBuilder();
         for (Path file : DurableFile.list(SampleMember.firstSegment(temp).getParent())) {
             if (file.getFileName().toString().startsWith("log_")) {
+                segments.append(Files.readString(file, StandardCharsets.ISO_8859_1));
                 Files.delete(file);
             }
         }
+        assertTrue(
+                segments.indexOf(StandardCharsets.ISO_8859_1
+                                .decode(batch(UNKNOWN))
+                                .toString())
+                        >= 0,
+                "the entry stays");
         writeLog(log, request(1).text("after").text("2").i64(0).u8(0).done());
         engine.start();
         assertEquals(List.of("1", "2"), List.of(engine.get("before"), engine.get("after")));
@@ -139,26 +148,57 @@ final class LaterFormatsTest extends EngineFixture {
                 assertThrows(LaterVersionException.class, files::hasMemberData).getMessage());
     }
 
-    private static EngineException failureOf(TestEngine engine) throws Exception {
-        try {
-            engine.start();
-        } catch (EngineException e) {
-            return e;
+    /** After a failure, Ratis does not always end its threads and release its lock. A real worker exits then. */
+    private String startInAnotherProcess() throws Exception {
+        List<String> command = new ArrayList<>(List.of(System.getProperty("java.home") + "/bin/java"));
+        command.addAll(ManagementFactory.getRuntimeMXBean().getInputArguments());
+        System.getProperties().stringPropertyNames().stream()
+                .filter(name -> name.startsWith("lmdbjava.") || name.startsWith("slf4j."))
+                .forEach(name -> command.add("-D" + name + "=" + System.getProperty(name)));
+        command.addAll(List.of("-cp", System.getProperty("java.class.path"), FailingStart.class.getName()));
+        command.addAll(List.of(temp.toString(), Integer.toString(Ports.take())));
+        Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
+        String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertEquals(0, process.waitFor(), output);
+        return output;
+    }
+
+    /** Starts the engine in a directory, and prints why it fails. */
+    static final class FailingStart {
+        private FailingStart() {}
+
+        @SuppressWarnings("SystemOut") // the test reads the output
+        public static void main(String[] arguments) throws Exception {
+            TestEngine engine =
+                    SampleMember.engine(Path.of(arguments[0]), SampleMember.CLUSTER, Integer.parseInt(arguments[1]));
+            try {
+                engine.start();
+                TestEngine.await("the failure", () -> engine.engine().failure().isPresent());
+                throw engine.engine().failure().orElseThrow();
+            } catch (EngineException e) {
+                engine.stop();
+                System.out.println(FAILURE + e.getMessage() + " " + e.hint());
+                Runtime.getRuntime().halt(0);
+            } catch (AssertionError | RuntimeException e) {
+                System.out.println(e);
+                Runtime.getRuntime().halt(1);
+            }
         }
-        TestEngine.await("the failure", () -> engine.engine().failure().isPresent());
-        return engine.engine().failure().orElseThrow();
+    }
+
+    private static ByteBuffer batch(ByteBuffer request) {
+        return new Batch(9, 1, 1, 0, List.of(request)).encode();
     }
 
     /** Writes the log with one more entry. The only member commits it at its next start. */
     private void writeLog(List<LogEntryProto> log, ByteBuffer request) throws IOException {
-        ByteBuffer batch = new Batch(9, 1, 1, 0, List.of(request)).encode();
         List<LogEntryProto> entries = new ArrayList<>(log);
         entries.add(LogEntryProto.newBuilder()
                 .setTerm(log.get(log.size() - 1).getTerm())
                 .setIndex(log.size())
                 .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
                         .setClientId(ClientId.randomId().toByteString())
-                        .setLogData(ByteString.copyFrom(batch)))
+                        .setLogData(ByteString.copyFrom(batch(request))))
                 .build());
         Files.write(SampleMember.firstSegment(temp), Segments.of(entries));
     }
