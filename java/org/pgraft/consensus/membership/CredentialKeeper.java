@@ -112,6 +112,13 @@ public final class CredentialKeeper {
         });
     }
 
+    /** After a long suspension or a jump of the clock, a renewal must not wait for the next regular check. */
+    public void checkIfExpired() {
+        if (tls.expiry().filter(Instant.now()::isAfter).isPresent()) {
+            check();
+        }
+    }
+
     /** Installs the credentials of another member, if they are newer. */
     void offer(SharedCredentials offered) {
         inBackground(directory -> {

@@ -52,8 +52,11 @@ import org.bouncycastle.util.IPAddress;
  * Creates keys (P-256) and certificates (RFC 5280) with Bouncy Castle, which is not in the class path of the worker.
  */
 public final class Certificates {
-    /** The clocks of two machines can differ by hours. */
-    private static final Duration BACKDATING = Duration.ofDays(1);
+    /** No certificate depends on the clock at its creation, which can be far ahead. */
+    private static final Instant START = Instant.parse("2000-01-01T00:00:00Z");
+
+    /** Authorities do not expire (RFC 5280, section 4.1.2.5), because each client would need a new root then. */
+    private static final Instant NEVER = Instant.parse("9999-12-31T23:59:59Z");
 
     private static final String CURVE = "secp256r1";
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -61,33 +64,32 @@ public final class Certificates {
     private Certificates() {}
 
     /** Creates a root authority with a unique name. */
-    public static CertifiedKey root(Duration validity) throws IOException {
-        return root(validity, randomSeed());
+    public static CertifiedKey root() throws IOException {
+        return root(randomSeed());
     }
 
     /** As above. The same seed of 32 bytes gives the same key and the same name. */
-    static CertifiedKey root(Duration validity, byte[] seed) throws IOException {
+    static CertifiedKey root(byte[] seed) throws IOException {
         try {
             final KeyPair key = keyOf(seed);
             final X500Name name = uniqueName("pgraft root", key);
-            final Date start = Date.from(Instant.now().minus(BACKDATING));
-            return sign(asAuthority(builder(name, name, key.getPublic(), start, validity)), key.getPrivate(), key);
+            return sign(asAuthority(builder(name, name, key.getPublic(), NEVER)), key.getPrivate(), key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("could not create an authority: " + e.getMessage(), e);
         }
     }
 
     /** Creates an authority with a unique name, which a root has signed. */
-    public static CertifiedKey authority(CertifiedKey root, Duration validity) throws IOException {
-        return authority(root, validity, randomSeed());
+    public static CertifiedKey authority(CertifiedKey root) throws IOException {
+        return authority(root, randomSeed());
     }
 
     /** As above. The same seed of 32 bytes gives the same key and the same name. */
-    static CertifiedKey authority(CertifiedKey root, Duration validity, byte[] seed) throws IOException {
+    static CertifiedKey authority(CertifiedKey root, byte[] seed) throws IOException {
         try {
             final KeyPair key = keyOf(seed);
             final X500Name name = uniqueName("pgraft authority", key);
-            return sign(asAuthority(below(root, name, key, validity)), signer(root), key);
+            return sign(asAuthority(below(root, name, key, NEVER)), signer(root), key);
         } catch (GeneralSecurityException | OperatorCreationException e) {
             throw new IOException("could not create an authority: " + e.getMessage(), e);
         }
@@ -109,7 +111,7 @@ public final class Certificates {
         try {
             final KeyPair key = keyOf(randomSeed());
             return sign(
-                    below(authority, name(name), key, validity)
+                    below(authority, name(name), key, Instant.now().plus(validity))
                             .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
                             .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
                             .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
@@ -123,13 +125,12 @@ public final class Certificates {
         }
     }
 
-    /** The certificate is valid since the creation of its authority, also if the clock of this machine is far ahead. */
-    private static X509v3CertificateBuilder below(CertifiedKey authority, X500Name name, KeyPair key, Duration validity)
+    private static X509v3CertificateBuilder below(CertifiedKey authority, X500Name name, KeyPair key, Instant end)
             throws IOException, GeneralSecurityException {
         if (!(read(authority.certificate()) instanceof X509CertificateHolder issuer)) {
             throw new IOException("the authority has no certificate");
         }
-        return builder(issuer.getSubject(), name, key.getPublic(), issuer.getNotBefore(), validity)
+        return builder(issuer.getSubject(), name, key.getPublic(), end)
                 .addExtension(
                         Extension.authorityKeyIdentifier,
                         false,
@@ -174,17 +175,11 @@ public final class Certificates {
         return new X500NameBuilder().addRDN(BCStyle.CN, commonName).build();
     }
 
-    private static X509v3CertificateBuilder builder(
-            X500Name issuer, X500Name subject, PublicKey key, Date start, Duration validity)
+    private static X509v3CertificateBuilder builder(X500Name issuer, X500Name subject, PublicKey key, Instant end)
             throws IOException, GeneralSecurityException {
 
         return new JcaX509v3CertificateBuilder(
-                        issuer,
-                        new BigInteger(127, RANDOM),
-                        start,
-                        Date.from(Instant.now().plus(validity)),
-                        subject,
-                        key)
+                        issuer, new BigInteger(127, RANDOM), Date.from(START), Date.from(end), subject, key)
                 .addExtension(
                         Extension.subjectKeyIdentifier,
                         false,

@@ -5,7 +5,6 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
-import java.time.Duration;
 import java.util.Base64;
 import java.util.HexFormat;
 import javax.crypto.Mac;
@@ -24,7 +23,6 @@ import javax.crypto.spec.SecretKeySpec;
  * @param statusToken the password of the status page and the metrics; a routine rotation keeps it
  */
 public record Generation(CertifiedKey root, CertifiedKey authority, String role, String password, String statusToken) {
-    private static final Duration VALIDITY = Duration.ofDays(30 * 365);
     private static final int SCRAM_ITERATIONS = 4096;
     private static final SecureRandom RANDOM = new SecureRandom();
 
@@ -37,7 +35,7 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
 
     /** Creates random credentials. Needs Bouncy Castle. */
     public static Generation create() throws IOException {
-        return create(Certificates.root(VALIDITY), random(16));
+        return create(Certificates.root(), random(16));
     }
 
     /**
@@ -45,10 +43,10 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
      * names and keys, so the results accept each other. Needs Bouncy Castle.
      */
     public static Generation derive(String secret) throws IOException {
-        final CertifiedKey root = Certificates.root(VALIDITY, part(secret, "root"));
+        final CertifiedKey root = Certificates.root(part(secret, "root"));
         return new Generation(
                 root,
-                Certificates.authority(root, VALIDITY, part(secret, "authority")),
+                Certificates.authority(root, part(secret, "authority")),
                 "pgraft_member_" + HexFormat.of().formatHex(part(secret, "role"), 0, 4),
                 HexFormat.of().formatHex(part(secret, "password"), 0, 24),
                 HexFormat.of().formatHex(part(secret, "status token"), 0, 16));
@@ -75,7 +73,7 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
 
     private static Generation create(CertifiedKey root, String statusToken) throws IOException {
         return new Generation(
-                root, Certificates.authority(root, VALIDITY), "pgraft_member_" + random(4), random(24), statusToken);
+                root, Certificates.authority(root), "pgraft_member_" + random(4), random(24), statusToken);
     }
 
     /** Random bytes for secrets, as hexadecimal digits. */

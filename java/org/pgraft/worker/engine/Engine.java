@@ -184,6 +184,7 @@ public final class Engine {
             throw StartFailure.of(e, settings, files.root());
         }
         threads.routing().scheduleWithFixedDelay(network.keeper()::check, 1, 1, TimeUnit.HOURS);
+        threads.routing().scheduleWithFixedDelay(network.keeper()::checkIfExpired, 30, 30, TimeUnit.SECONDS);
         final IdentityFiles identity =
                 IdentityFiles.claim(files.root(), settings.pgdata(), settings.clusterId(), self, sync);
         final UUID cluster = RaftGroup.idOf(

@@ -6,6 +6,7 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -51,12 +52,17 @@ public final class NodeClock {
 
     /** Installs the clocks in a node that has not been started yet. They are hours ahead. */
     public static NodeClock install(TestNode node) throws IOException {
+        return install(node, Duration.ofHours(OFFSET_HOURS * node.number()));
+    }
+
+    /** As above. All clocks are ahead by this time, which must be less than thirty years. */
+    public static NodeClock install(TestNode node, Duration ahead) throws IOException {
         NodeClock clock = new NodeClock(node);
         String library = node.compile("tests/faults/clocks/clock.c", "clock.so", "-shared", "-fPIC", "-ldl");
         node.host()
                 .run("sh", "-c", "head -c 4096 /dev/zero > \"$1\"", "sh", clock.file)
                 .orFail("head");
-        long offset = TimeUnit.HOURS.toNanos(OFFSET_HOURS * node.number());
+        long offset = ahead.toNanos();
         clock.put(OFFSET, offset);
         clock.add(new Rate(0, offset, MILLION));
         node.setEnvironment(List.of("LD_PRELOAD=" + library, "CLOCKS_FILE=" + clock.file));

@@ -54,12 +54,31 @@ final class CredentialsDirectoryTest {
 
     @Test
     void when_the_clock_of_another_machine_is_hours_behind_then_it_accepts_the_certificates() {
-        long there = Instant.now().minus(Duration.ofHours(12)).getEpochSecond();
+        verifyAt(Instant.now().minus(Duration.ofHours(12)));
+    }
+
+    @Test
+    void when_the_clock_was_years_ahead_at_the_creation_then_the_certificates_are_valid_after_its_correction() {
+        verifyAt(Instant.now().minus(Duration.ofDays(10 * 365)));
+    }
+
+    @Test
+    void when_a_member_renews_its_certificate_after_a_century_then_clients_with_the_first_root_accept_it()
+            throws Exception {
+        Duration century = Duration.ofDays(36_525);
+        CertifiedKey authority = credentials.read().used().renew().authority();
+        CertifiedKey own = Certificates.member(authority, "n1", List.of("10.0.0.1"), century.plusDays(1));
+        Files.writeString(credentials.certificate(), own.certificate() + authority.certificate());
+
+        verifyAt(Instant.now().plus(century));
+    }
+
+    private void verifyAt(Instant time) {
         Command.run(List.of(
                         "openssl",
                         "verify",
                         "-attime",
-                        Long.toString(there),
+                        Long.toString(time.getEpochSecond()),
                         "-CAfile",
                         credentials.root().toString(),
                         "-untrusted",
