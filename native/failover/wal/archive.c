@@ -205,7 +205,7 @@ mark_histories(List *history, XLogRecPtr unarchived, int64 epoch)
 		TLHistoryFileName(name, timeline);
 		if (timeline > last_timeline && timeline <= pgraft_failover()->archived_timeline)
 			XLogArchiveForceDone(name);
-		else
+		else if (existsTimeLineHistory(timeline))
 			archive_again(name);
 	}
 }

@@ -4,8 +4,8 @@
  *
  * At the end of recovery, PostgreSQL chooses the first number without a history
  * file.  Another server may have used this number and failed before any server
- * received its history.  So the worker creates history files for all numbers below
- * the epoch before it promotes the server.
+ * received its history.  So the worker creates the missing history files below the
+ * epoch before it promotes the server.
  *
  * The cleanup function of a resource manager runs at the end of recovery.  It
  * corrects the timeline from which the new one starts, and refuses promotions that
@@ -30,6 +30,9 @@
 #include "shmem/shared.h"
 
 #define CHECK_MS 100
+
+/* PROMOTIONS_MAX in FailoverState.java.  A server on an older timeline needs a new copy. */
+#define ANCESTORS_MAX 100
 
 static emit_log_hook_type previous_log_hook = NULL;
 
@@ -56,13 +59,19 @@ write_history(TimeLineID timeline, List *history, XLogRecPtr end)
 	pfree(lines.data);
 }
 
-/* Makes PostgreSQL choose the number of the epoch for the next timeline. */
+/*
+ * Makes PostgreSQL choose the number of the epoch for the next timeline.
+ *
+ * Standbys also ask for the file of each number after their timeline, and a copy has only
+ * the latest file.  Writing all of them would make failovers of an old cluster slow.
+ */
 void
 pgraft_timeline_reserve(int64 epoch)
 {
 	TimeLineID replayed;
 	XLogRecPtr end = GetXLogReplayRecPtr(&replayed);
 	List *history = readTimeLineHistory(replayed);
+	TimeLineID first = 2;
 
 	Assert(epoch > replayed && epoch <= PG_UINT32_MAX);
 	/* PostgreSQL would choose a later number, which another server can use, too. */
@@ -71,7 +80,9 @@ pgraft_timeline_reserve(int64 epoch)
 						errmsg("an earlier promotion in epoch %lld was interrupted", (long long) epoch),
 						errdetail("The server waits for the next election.")));
 
-	for (TimeLineID timeline = 2; timeline < epoch; timeline++)
+	if (list_length(history) > ANCESTORS_MAX)
+		first = ((TimeLineHistoryEntry *) list_nth(history, ANCESTORS_MAX))->tli + 1;
+	for (TimeLineID timeline = first; timeline < epoch; timeline++)
 		if (timeline != replayed && !existsTimeLineHistory(timeline))
 			write_history(timeline, history, end);
 }
