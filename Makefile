@@ -51,7 +51,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
 	panels check check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom \
-	chart kubernetes arm64 dist release reproducible clean headers help FORCE require-server require-jdk
+	chart kubernetes arm64 dist release reproducible soak clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -162,6 +162,12 @@ chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,
 		-Dpgraft.chaos.seconds=$(or $(SECONDS),600) -Dpgraft.chaos.nodes=$(or $(NODES),3) \
 		$(if $(SEED),-Dpgraft.chaos.seed=$(SEED)) $(if $(FAULTS),-Dpgraft.chaos.faults=$(FAULTS)) \
 		$(if $(RECOVERY),-Dpgraft.chaos.recovery=$(RECOVERY))
+
+soak: all ## run a cluster under load, and check that nothing keeps growing (MINUTES=90, INTERVAL=60)
+	@command -v gnuplot >/dev/null || { echo "make: gnuplot not found; install gnuplot-nox" >&2; exit 1; }
+	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} tests/with_servers $(MAVEN) test -Dtest.groups=soak \
+		-Dtest.excludedGroups= -Dtest.options='$(LIGHT_JVM)' \
+		$(if $(MINUTES),-Dpgraft.soak.minutes=$(MINUTES)) $(if $(INTERVAL),-Dpgraft.soak.interval=$(INTERVAL))
 
 # Options: PARTS=regress,it,chaos TEST=Name FORKS=2 CHAOS_SECONDS=180 ASSERTING_PG_CONFIG=/path/to/pg_config
 assertions: ## run regress, it and chaos on PostgreSQL with assertions, with sanitizers (TEST=Name)

@@ -17,13 +17,28 @@ import org.pgraft.harness.Gnuplot;
  * @param logarithmic whether the x axis is logarithmic
  * @param series points (x, y) of each line, by name
  */
-record Plot(String name, String axis, String what, boolean logarithmic, Map<String, List<double[]>> series)
+public record Plot(String name, String axis, String what, boolean logarithmic, Map<String, List<double[]>> series)
         implements Picture {
+    private static final int COLUMNS = 3;
+
     /** Draws the file with gnuplot. */
     @Override
     public boolean draw(Path directory) throws IOException, InterruptedException {
         Files.createDirectories(directory);
-        return Gnuplot.draw(commands(directory.resolve(file())));
+        return Gnuplot.draw(data("line") + output(directory.resolve(file()), 720, 400) + commands("line"));
+    }
+
+    /** Draws several diagrams into one file. Returns false if gnuplot is not installed. */
+    public static boolean drawTogether(List<Plot> plots, Path svg) throws IOException, InterruptedException {
+        int rows = (plots.size() + COLUMNS - 1) / COLUMNS;
+        StringBuilder data = new StringBuilder();
+        StringBuilder commands = new StringBuilder(
+                "set offsets 0, 0, graph 0.1, 0\nset multiplot layout " + rows + "," + COLUMNS + "\n");
+        for (int i = 0; i < plots.size(); i++) {
+            data.append(plots.get(i).data("plot" + i + "line"));
+            commands.append(plots.get(i).commands("plot" + i + "line"));
+        }
+        return Gnuplot.draw(data + output(svg, 600 * COLUMNS, 360 * rows) + commands + "unset multiplot\n");
     }
 
     @Override
@@ -36,29 +51,35 @@ record Plot(String name, String axis, String what, boolean logarithmic, Map<Stri
         return what + " by " + axis;
     }
 
-    private String commands(Path svg) {
+    private static String output(Path svg, int width, int height) {
+        return "set terminal svg size " + width + "," + height + " dynamic background rgb 'white' font 'sans,13'\n"
+                + "set output '" + svg + "'\n";
+    }
+
+    private String data(String prefix) {
         StringBuilder text = new StringBuilder();
         int number = 0;
         for (List<double[]> points : series.values()) {
-            text.append("$line").append(number++).append(" << END\n");
+            text.append("$" + prefix).append(number++).append(" << END\n");
             points.forEach(point -> text.append(String.format(Locale.ROOT, "%.4f %.4f\n", point[0], point[1])));
             text.append("END\n");
         }
-        text.append("set terminal svg size 720,400 dynamic background rgb 'white' font 'sans,13'\n")
-                .append("set output '")
-                .append(svg)
-                .append("'\n")
-                .append(logarithmic ? "set logscale x\n" : "")
+        return text.toString();
+    }
+
+    private String commands(String prefix) {
+        StringBuilder text = new StringBuilder();
+        text.append(logarithmic ? "set logscale x\n" : "")
                 .append("set yrange [0:]\nset grid\nset key bottom right\n")
                 .append("set xlabel '")
                 .append(axis)
                 .append("'\nset ylabel '")
                 .append(what)
                 .append("'\nplot ");
-        number = 0;
+        int number = 0;
         for (String line : series.keySet()) {
             text.append(number == 0 ? "" : ", ")
-                    .append("$line")
+                    .append("$" + prefix)
                     .append(number++)
                     .append(" with linespoints linewidth 2 pointtype 7 pointsize 0.5 title '")
                     .append(line)

@@ -129,13 +129,8 @@ public final class DatabaseChaosRun {
             return;
         }
         RoundResult result = new DatabaseRound(
-                        results.size() + 1,
-                        cluster,
-                        fault,
-                        work(fault),
-                        options.recovery(),
-                        new Random(random.nextLong()))
-                .run();
+                        results.size() + 1, cluster, work(fault), options.recovery(), new Random(random.nextLong()))
+                .run(fault);
         results.add(result);
         report.add(result);
         System.out.println(result);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
 import java.util.Random;
+import java.util.concurrent.Callable;
 import org.pgraft.chaos.LogChecker;
 import org.pgraft.chaos.RoundResult;
 import org.pgraft.chaos.Violation;
@@ -28,8 +29,6 @@ final class DatabaseRound {
 
     private final int number;
     private final FailoverCluster cluster;
-    private final RoundFaults faults;
-    private final DatabaseFault fault;
     private final Duration recoveryLimit;
     private final Random random;
     private final ConfigOperators operators;
@@ -40,22 +39,35 @@ final class DatabaseRound {
 
     /** @param recoveryLimit time limit for the first commit after the fault */
     DatabaseRound(
-            int number,
-            FailoverCluster cluster,
-            RoundFaults faults,
-            ConfigOperators.Work work,
-            Duration recoveryLimit,
-            Random random) {
+            int number, FailoverCluster cluster, ConfigOperators.Work work, Duration recoveryLimit, Random random) {
         this.number = number;
         this.cluster = cluster;
-        this.faults = faults;
-        this.fault = faults.fault();
         this.recoveryLimit = recoveryLimit;
         this.random = random;
         operators = new ConfigOperators(cluster, work, new Random(random.nextLong()));
     }
 
-    RoundResult run() throws InterruptedException {
+    RoundResult run(RoundFaults faults) throws InterruptedException {
+        DatabaseFault fault = faults.fault();
+        return run(
+                faults.toString(),
+                fault == DatabaseFault.FULL_DISK,
+                () -> faults.lasting().isPresent()
+                        ? injectDuring(faults.lasting().get(), fault)
+                        : fault.inject(cluster, random));
+    }
+
+    /** Runs an operation in place of a fault. It returns what it has done. */
+    RoundResult run(String name, Callable<String> operation) throws InterruptedException {
+        return run(name, false, operation);
+    }
+
+    /** The longest time between two acknowledged writes, in seconds. */
+    double longestGap() {
+        return history.longestGap();
+    }
+
+    private RoundResult run(String name, boolean crashes, Callable<String> fault) throws InterruptedException {
         String evidence = "the fault did not end";
         cluster.nodes().forEach(node -> checkedLength.put(node, node.log().length()));
         try {
@@ -67,9 +79,7 @@ final class DatabaseRound {
             try {
                 awaitWrites(WARM_UP);
                 operators.start();
-                evidence = faults.lasting().isPresent()
-                        ? injectDuring(faults.lasting().get())
-                        : fault.inject(cluster, random);
+                evidence = fault.call();
                 cluster.repair();
                 long repaired = System.nanoTime();
                 awaitWrites(1);
@@ -93,17 +103,16 @@ final class DatabaseRound {
             violations.add(new Violation("round", "the round was aborted: " + e));
         }
         for (TestNode node : cluster.nodes()) {
-            violations.addAll(LogChecker.check(
-                    node.name(), node.log().substring(checkedLength.get(node)), fault == DatabaseFault.FULL_DISK));
+            violations.addAll(LogChecker.check(node.name(), node.log().substring(checkedLength.get(node)), crashes));
         }
         history.unexpectedErrors().stream()
                 .distinct()
                 .forEach(error -> violations.add(new Violation("unexpected error", error)));
-        return new RoundResult(number, faults.toString(), true, evidence, recovery, List.copyOf(violations), history);
+        return new RoundResult(number, name, true, evidence, recovery, List.copyOf(violations), history);
     }
 
     /** Injects the fault during a lasting fault. Clients must commit again before anything is repaired. */
-    private String injectDuring(LastingFault lasting) throws Exception {
+    private String injectDuring(LastingFault lasting, DatabaseFault fault) throws Exception {
         LastingFault.Active active = lasting.begin(cluster, random);
         try {
             awaitWrites(1);
