@@ -50,7 +50,7 @@ final class HashTest {
         hashes.add(after(Wire.put("k", "v")));
         hashes.add(after(Wire.put("k", "w")));
         hashes.add(after(Wire.put("kv", "")));
-        hashes.add(after(Wire.put("", ""), Wire.put("v", "k")));
+        hashes.add(after(Wire.put("v", "k")));
         hashes.add(after(Wire.put("k", "v"), Wire.put("k", "v")));
         hashes.add(after(Wire.put("x", "v"), Wire.put("k", "v"), Wire.delete("x", "")));
         hashes.add(after(Wire.put("k", "v"), Wire.delete("k", ""), Wire.put("k", "v")));

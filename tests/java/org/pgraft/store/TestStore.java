@@ -1,5 +1,6 @@
 package org.pgraft.store;
 
+import org.pgraft.node.protocol.Requests;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -110,8 +111,13 @@ public final class TestStore implements AutoCloseable {
         return in.i64();
     }
 
-    /** Applies one request that must be rejected. Returns the error. */
+    /** Applies one request that must be rejected. Returns the error. As in the engine, it is first decoded. */
     Failure rejected(ByteBuffer request) throws Exception {
+        try {
+            Requests.decode(request);
+        } catch (PgraftException e) {
+            return e.failure();
+        }
         final ByteBuffer response = apply(batch(request)).responses().get(0);
         assertTrue(!Responses.isOk(response), "the request was not rejected");
         return Responses.failure(response);
