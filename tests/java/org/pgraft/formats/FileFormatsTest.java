@@ -1,18 +1,18 @@
 package org.pgraft.formats;
 
-import java.util.HexFormat;
-import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.MessageDigest;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -164,7 +164,11 @@ final class FileFormatsTest {
     private static Generation derive(String secret) throws Exception {
         Generation real = Generation.derive(secret);
         return new Generation(
-                withoutKey(real.root()), withoutKey(real.authority()), real.role(), real.password(), real.statusToken());
+                withoutKey(real.root()),
+                withoutKey(real.authority()),
+                real.role(),
+                real.password(),
+                real.statusToken());
     }
 
     private static CertifiedKey withoutKey(CertifiedKey pair) throws Exception {

@@ -1,6 +1,5 @@
 package org.pgraft.store;
 
-import org.pgraft.node.protocol.Requests;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -17,6 +16,7 @@ import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.BatchResult;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.WireReader;
 import org.pgraft.node.runtime.StoreFailedException;

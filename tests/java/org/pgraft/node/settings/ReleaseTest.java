@@ -1,6 +1,5 @@
 package org.pgraft.node.settings;
 
-import org.pgraft.shared.version.Version;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -10,6 +9,7 @@ import java.nio.file.Path;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.pgraft.shared.version.Version;
 
 /** The files that cannot take the version from the file VERSION agree with it, and on the status of pgraft. */
 final class ReleaseTest {
