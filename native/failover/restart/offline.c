@@ -12,6 +12,7 @@
  */
 #include "prelude.h"
 
+#include <limits.h>
 #include <signal.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -41,7 +42,7 @@
 static void
 execute_program(void)
 {
-	char java[MAXPGPATH];
+	char java[PATH_MAX]; /* as realpath() requires */
 	char class_path[MAXPGPATH];
 	char programs[MAXPGPATH];
 	char *arguments[] = {java,
