@@ -74,11 +74,9 @@ final class PackageUpgradeTest extends PackageFixture {
     }
 
     private void createMachines(Network network) throws Exception {
-        List<String> lines = Command.run(List.of("tests/newer/package"), 1200)
-                .orFail("tests/newer/package")
-                .text()
-                .lines()
-                .toList();
+        String build = Path.of("tests/newer/package").toAbsolutePath().toString();
+        List<String> lines =
+                Command.run(List.of(build), 1200).orFail(build).text().lines().toList();
         Path next = Path.of(lines.get(lines.size() - 1));
         machines = List.of(machine(network, "n1"), machine(network, "n2"), machine(network, "n3"));
         first = machines.get(0);
