@@ -114,16 +114,22 @@ builder() {
 # sources have changed. With a patch, the directory has this name. Call find_packages first.
 # shellcheck disable=SC2120 # most callers have no patch
 find_debs() {
-	local hash sources=("${package_sources[@]}" "${@:2}")
+	local hash from=$REPO
 	local command='DPKG_DEB_COMPRESSOR_TYPE=none make deb PG_CONFIG=/usr/lib/postgresql/17/bin/pg_config'
-	hash=$(hash_of "${sources[@]}" tests/container/Dockerfile)
+	hash=$(hash_of "${package_sources[@]}" "${@:2}" tests/container/Dockerfile)
 	debs=$REPO/target/deb/${1:-container}
 	[ "$(cat "$debs/sources" 2>/dev/null)" != "$hash" ] || return 0
 	say "building the Debian packages for PostgreSQL 17"
 	rm -rf "$debs"
 	mkdir -p "$debs"
 	(
-		container=$(builder "$packages" "${2:+patch -p1 <$2 && }$command" "${sources[@]}")
+		if [ $# -eq 2 ]; then
+			from=$debs/patched
+			mkdir "$from"
+			cp -a "${package_sources[@]}" "$from"
+			patch -p1 --silent --fuzz=0 --directory "$from" <"$2"
+		fi
+		container=$(REPO=$from builder "$packages" "$command" "${package_sources[@]}")
 		trap 'docker rm --force --volumes "$container" >/dev/null 2>&1 || true' EXIT
 		docker start --attach "$container" >"$debs/log" 2>&1 || {
 			tail -n 40 "$debs/log" >&2
@@ -132,6 +138,6 @@ find_debs() {
 		docker cp "$container:/src/target/deb/17" "$debs/built" >/dev/null
 	)
 	mv "$debs"/built/{postgresql-17-pgraft,pgraft-pooler}_*.deb "$debs/"
-	rm -rf "$debs/built"
+	rm -rf "$debs/built" "$debs/patched"
 	echo "$hash" >"$debs/sources"
 }
