@@ -134,7 +134,7 @@ simulations: | require-jdk ## run the simulations of failover and of leases (TES
 		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
-	@tests/hardening $(TARGET)/pgraft.so
+	@[ -n "$$PGRAFT_COVERAGE" ] || tests/hardening $(TARGET)/pgraft.so
 	@tests/regress/run
 
 installcheck: ## run the SQL tests on a running server that preloads pgraft

@@ -17,7 +17,7 @@ import picocli.CommandLine.Mixin;
 
 /** {@code pgraft confirm-version}. It can be repeated after any failure. */
 @Command(
-        header = "Finish an upgrade of pgraft, and give up the way back.",
+        header = "Finish an upgrade of pgraft, and rule out a downgrade.",
         description = {
             "First install the new packages on all machines, and run pgraft restart --pending. This command then"
                     + " raises the version of the cluster, and updates the extension in each database.",

@@ -15,11 +15,11 @@ record ExtensionUpdates(Job job) {
         OR (SELECT bool_and(superuser) IS TRUE FROM pg_available_extension_versions v WHERE v.name = extname)
         """;
 
-    /** pg_upgrade has created each extension after those that it requires. */
+    /** pg_upgrade has created each extension after those that it requires. pgraft confirm-version updates pgraft. */
     private static final String OUTDATED = """
         SELECT quote_ident(name)
         FROM pg_available_extensions JOIN pg_extension ON extname = name
-        WHERE installed_version <> default_version AND (%s) = %b
+        WHERE installed_version <> default_version AND name <> 'pgraft' AND (%s) = %b
         ORDER BY pg_extension.oid
         """;
 

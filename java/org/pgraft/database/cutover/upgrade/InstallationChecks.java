@@ -177,7 +177,7 @@ final class InstallationChecks {
                             release + " cannot update extension " + change,
                             "Install the same version for both releases, and run ALTER EXTENSION ... UPDATE."
                                     + " Or drop it in all databases.");
-                } else {
+                } else if (!name.equals("pgraft")) {
                     (row.endsWith("t") ? updated : left).add(change);
                 }
             }
