@@ -154,8 +154,8 @@ final class LiveStatusTest extends ClusterTest {
                 node + " shows the same servers as SQL",
                 () -> without("health", read(node).getAsJsonArray("members")).equals(view(node, """
                     SELECT json_agg(to_jsonb(s) || jsonb_build_object('since',
-                      to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'))
-                      ORDER BY name) FROM pgraft.failover_status s\
+                      to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), 'version', m.version)
+                      ORDER BY name) FROM pgraft.failover_status s JOIN pgraft_members() m USING (name)\
                     """)));
         Await.until(
                 node + " shows the same elections as SQL",
