@@ -5,6 +5,9 @@
  * org.pgraft.database.config.ServerSetting reads the list.  It contains values that
  * PostgreSQL hides from most roles; sql/config_funcs.c hides them, too.
  *
+ * Never change the format: in a trial start, the installed library writes the
+ * list for a running engine of another version.
+ *
  * Threads: the worker's main thread, or a trial start.  Locks: none.
  */
 #include "prelude.h"

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
+import org.pgraft.shared.version.Version;
 
 /**
  * The settings that {@code pgraft pooler setup} has written.
@@ -37,12 +38,13 @@ record AgentSettings(
         int readPort,
         int sessionPort,
         Duration maxLag) {
-    /** Reads a file in the format of {@link Properties}. */
+    /** Reads a file in the format of {@link Properties}, unless it needs a later version. */
     static AgentSettings read(Path file, ServerTls tls) throws IOException {
         final Properties values = new Properties();
         try (Reader text = Files.newBufferedReader(file)) {
             values.load(text);
         }
+        Version.require(value(values, "version"), "file \"" + file + "\"");
         return new AgentSettings(
                 value(values, "name"),
                 values.getProperty("setup", ""),

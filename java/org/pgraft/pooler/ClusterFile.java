@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.stream.Collectors;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.version.Version;
 
 /**
  * Stores {@link KnownCluster} durably. The file is valid for one run of {@code pgraft pooler setup}. So that command
@@ -18,6 +19,7 @@ import org.pgraft.shared.os.DurableFile;
  */
 final class ClusterFile {
     private static final String SETUP = "setup";
+    private static final String VERSION = "version";
 
     private final Path file;
     private final String setup;
@@ -38,9 +40,11 @@ final class ClusterFile {
                 values.load(in);
             }
         }
-        return setup.equals(values.remove(SETUP))
-                ? values.stringPropertyNames().stream().collect(Collectors.toMap(name -> name, values::getProperty))
-                : Map.of();
+        if (!setup.equals(values.remove(SETUP))) {
+            return Map.of();
+        }
+        Version.require(String.valueOf(values.remove(VERSION)), "file \"" + file + "\"");
+        return values.stringPropertyNames().stream().collect(Collectors.toMap(name -> name, values::getProperty));
     }
 
     /** Writes the values if they have changed. A full disk must not stop the agent, so the next call tries again. */
@@ -51,6 +55,7 @@ final class ClusterFile {
         final Properties all = new Properties();
         all.putAll(values);
         all.setProperty(SETUP, setup);
+        all.setProperty(VERSION, Version.V1_0.toString());
         try {
             final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
             all.store(bytes, "Written by the agent. To reset it, repeat pgraft pooler setup.");

@@ -19,6 +19,7 @@ import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.Program;
+import org.pgraft.shared.version.LaterVersionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -57,8 +58,12 @@ public final class CredentialKeeper {
         attempt(directory -> used = Optional.of(directory.read()));
     }
 
-    /** Before the engine starts: completes an interrupted change, and renews a certificate that may have expired. */
-    public static void prepare(Settings settings) {
+    /**
+     * Before the engine starts: completes an interrupted change, and renews a certificate that may have expired.
+     *
+     * @throws ConfigException if the files are from a later version
+     */
+    public static void prepare(Settings settings) throws ConfigException {
         if (settings.credentialsDir().isEmpty()) {
             return;
         }
@@ -67,6 +72,8 @@ public final class CredentialKeeper {
                     settings, new CredentialsDirectory(settings.credentialsDir().get()))) {
                 reloadServer(settings);
             }
+        } catch (LaterVersionException e) {
+            throw new ConfigException(e.getMessage(), LaterVersionException.HINT);
         } catch (IOException e) {
             // The present files may still work, for example on a full disk.
             LOG.warn("could not update the files in pgraft.credentials_dir: {}", e.toString());
@@ -103,13 +110,32 @@ public final class CredentialKeeper {
     /** Renews the certificate if that is due, and installs credentials that the program {@code pgraft} has proposed. */
     public void check() {
         inBackground(directory -> {
-            if (Files.exists(directory.proposed())) {
-                final byte[] proposed = Files.readAllBytes(directory.proposed());
-                Files.delete(directory.proposed());
-                store(directory, SharedCredentials.decode(proposed));
+            try {
+                acceptProposal(directory);
+            } finally {
+                // A proposal that stays must not prevent the renewal.
+                use(directory);
             }
-            use(directory);
         });
+    }
+
+    /** Deletes the proposal, also a malformed one. That of a later version stays until this member has the version. */
+    private static void acceptProposal(CredentialsDirectory directory) throws IOException {
+        if (Files.notExists(directory.proposed())) {
+            return;
+        }
+        final byte[] bytes = Files.readAllBytes(directory.proposed());
+        final SharedCredentials proposed;
+        try {
+            proposed = SharedCredentials.decode(bytes);
+        } catch (IOException e) {
+            if (!(e instanceof LaterVersionException)) {
+                Files.delete(directory.proposed());
+            }
+            throw e;
+        }
+        Files.delete(directory.proposed());
+        store(directory, proposed);
     }
 
     /** After a long suspension or a jump of the clock, a renewal must not wait for the next regular check. */

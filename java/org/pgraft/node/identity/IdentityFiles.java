@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * {@code pgraft.identity} in PGDATA. The marker reveals that pgraft's directory was lost.
  *
  * <p>The thread that starts the engine uses it first. Later, Ratis' apply thread records changes of the members, and
- * The threads of the peer port record handshakes. The monitor guards the identity, also while it is written.
+ * the threads of the peer port record handshakes. The monitor guards the identity, also while it is written.
  */
 public final class IdentityFiles {
     private static final Logger LOG = LoggerFactory.getLogger(IdentityFiles.class);
@@ -139,6 +139,11 @@ public final class IdentityFiles {
         return marked.isPresent()
                 && marked.get().nodeId() == nodeId
                 && marked.get().member();
+    }
+
+    /** Checks that this version may change the files in {@code directory}. Changes nothing. */
+    public static void requireKnownVersion(Path directory) throws IOException, EngineException {
+        read(directory.resolve(FILE));
     }
 
     /** Deletes the identity of a node that was removed, so that {@link #claim} creates a new one. */

@@ -4,10 +4,12 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.util.Optional;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.HostPort;
+import org.pgraft.shared.version.LaterVersionException;
 
 /**
  * Errors that sessions receive from the engine. PostgreSQL reports them with the SQLSTATE, detail and hint given here.
@@ -244,6 +246,10 @@ public final class Errors {
 
     /** A file on the server could not be read or written. */
     public static Failure file(IOException cause) {
+        final Optional<LaterVersionException> later = LaterVersionException.in(cause);
+        if (later.isPresent()) {
+            return new Failure(SqlState.NOT_SUPPORTED, later.get().getMessage(), "", LaterVersionException.HINT);
+        }
         if (cause instanceof NoSuchFileException missing) {
             return new Failure(SqlState.NO_SUCH_FILE, "file \"" + missing.getFile() + "\" does not exist", "", "");
         }

@@ -39,6 +39,7 @@ record PoolerFiles(Path directory) {
         final Map<String, String> texts = new LinkedHashMap<>();
         texts.put("agent.conf", """
             # Written by pgraft pooler setup.
+            version = 1.0
             name = %s
             setup = %s
             servers = %s

@@ -50,8 +50,10 @@ final class LocalCredentials {
     /** Gives a stopped server the credentials of a secret, instead of those that it has. */
     void impose(Generation derived, String name, String host) throws IOException {
         final CredentialsDirectory own = create(name);
+        final boolean hasRole =
+                Files.exists(own.shared()) && own.read().used().role().equals(derived.role());
         write(own.imposed(), "");
-        if (Files.notExists(own.certificate()) || !own.read().used().role().equals(derived.role())) {
+        if (Files.notExists(own.certificate()) || !hasRole) {
             // The certificate is written last, so the next start completes an interrupted change.
             Files.deleteIfExists(own.certificate());
             own.install(SharedCredentials.of(clusterId, derived), name, host);

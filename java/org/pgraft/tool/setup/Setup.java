@@ -10,6 +10,7 @@ import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.ImageCertificate;
 import org.pgraft.shared.credentials.SharedCredentials;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.version.LaterVersionException;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
@@ -57,11 +58,13 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         }
     }
 
-    private boolean hasCredentials() {
+    private boolean hasCredentials() throws LaterVersionException {
         try {
             final SharedCredentials present = machine.credentials().read();
             return (present.equals(shared) || present.replaces(shared))
                     && Files.exists(machine.credentials().certificate());
+        } catch (LaterVersionException mustStay) {
+            throw mustStay;
         } catch (IOException missingOrCorrupted) {
             return false;
         }

@@ -7,6 +7,7 @@ import org.pgraft.database.datadir.ServerRebuild;
 import org.pgraft.database.service.FlushedWalFile;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.DataDirectory;
+import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
@@ -41,10 +42,11 @@ public record RemovedMember(Settings settings, DataDirectory files) {
     }
 
     /** Called before the engine reads its identity. After a crash, the next start repeats all steps. */
-    public void startOver() throws IOException {
+    public void startOver() throws IOException, EngineException {
         if (!Files.exists(note())) {
             return;
         }
+        IdentityFiles.requireKnownVersion(files.root());
         final Path kept = files.root().resolve("raft-before-removal");
         if (!DurableFile.list(files.raft()).isEmpty()) {
             DurableFile.delete(kept);

@@ -35,8 +35,10 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.EngineException;
 import org.pgraft.node.runtime.EngineStatus.Phase;
+import org.pgraft.node.runtime.Errors;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.version.LaterVersionException;
+import org.pgraft.shared.version.Version;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
 import org.pgraft.store.TestStore;
@@ -95,6 +97,11 @@ final class LaterFormatsTest extends EngineFixture {
         byte[] unknownKind = SampleMember.forward(2, put);
         unknownKind[1] = 99;
         assertEquals(Verdict.REFUSED, SampleMember.send(port, unknownKind).verdict());
+        ByteBuffer confirmation = request(Op.Log.CONFIRM_VERSION.code())
+                .text(Formats.LATER.toString())
+                .done();
+        answer = SampleMember.send(port, SampleMember.forward(2, put, confirmation));
+        assertEquals("not all members run pgraft " + Formats.LATER + "; one runs " + Version.CURRENT, answer.reason());
         assertNull(engine.get("forwarded"));
 
         assertEquals(
@@ -146,6 +153,29 @@ final class LaterFormatsTest extends EngineFixture {
         assertEquals(
                 Formats.needsLater("file \"" + marker + "\""),
                 assertThrows(LaterVersionException.class, files::hasMemberData).getMessage());
+    }
+
+    @Test
+    void when_a_removed_member_has_a_later_version_then_it_keeps_its_files() throws Exception {
+        TestEngine engine = SampleMember.engine(temp, SampleMember.CLUSTER, Ports.take());
+        engines.add(engine.start());
+        engine.init();
+        SampleMember.stop(engine, temp);
+        Path directory = temp.resolve(SampleMember.DIRECTORY);
+        Path identity = Files.writeString(directory.resolve("identity"), "version=" + Formats.LATER);
+        Files.createFile(directory.resolve("removed"));
+        assertEquals(
+                Formats.needsLater("file \"" + identity + "\""),
+                assertThrows(EngineException.class, engine::start).getMessage());
+        assertTrue(Files.exists(identity) && Files.exists(SampleMember.firstSegment(temp)));
+    }
+
+    @Test
+    void when_a_rescue_finds_data_of_a_later_version_then_the_error_does_not_blame_the_disk() {
+        LaterVersionException later = new LaterVersionException("log entry 7 needs a later version of pgraft");
+        assertEquals(
+                new Failure(SqlState.NOT_SUPPORTED, later.getMessage(), "", LaterVersionException.HINT),
+                Errors.file(new IOException(later)));
     }
 
     /** After a failure, Ratis does not always end its threads and release its lock. A real worker exits then. */

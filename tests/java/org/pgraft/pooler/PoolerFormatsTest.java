@@ -1,6 +1,7 @@
 package org.pgraft.pooler;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
@@ -12,6 +13,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.formats.Formats;
+import org.pgraft.shared.version.LaterVersionException;
 
 /** A new agent reads the files of an earlier setup, because an upgrade of the package does not rewrite them. */
 final class PoolerFormatsTest {
@@ -53,12 +55,26 @@ final class PoolerFormatsTest {
         });
     }
 
+    @Test
+    void when_the_files_have_a_later_version_then_only_a_new_setup_replaces_them(@TempDir Path temp) throws Exception {
+        write(temp);
+        Path settings = temp.resolve("agent.conf");
+        Path cluster = temp.resolve("state/cluster");
+        for (Path file : List.of(settings, cluster)) {
+            Files.writeString(file, Files.readString(file).replaceFirst("version ?=.*", "version=" + Formats.LATER));
+        }
+        assertThrows(LaterVersionException.class, () -> AgentSettings.read(settings, TLS));
+        assertThrows(LaterVersionException.class, new ClusterFile(cluster, SETUP)::read);
+        assertEquals(Map.of(), new ClusterFile(cluster, "another setup").read());
+    }
+
     /** The text of {@code agent.conf} follows {@code PoolerFiles}, which needs a cluster. */
     private static void write(Path directory) throws IOException {
         Path state = Files.createDirectory(directory.resolve("state"));
         Files.writeString(state.resolve("tls.ini"), TLS.text());
         new ClusterFile(state.resolve("cluster"), SETUP).write(new KnownCluster(List.of(), "", CLUSTER).saved());
         Files.writeString(directory.resolve("agent.conf"), """
+                version = 1.0
                 name = app
                 setup = 0123456789ab
                 servers = db1.example:5432 [2001:db8::2]:5433

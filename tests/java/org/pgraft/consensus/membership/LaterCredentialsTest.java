@@ -2,6 +2,7 @@ package org.pgraft.consensus.membership;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
@@ -10,7 +11,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,11 +18,13 @@ import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.formats.Formats;
 import org.pgraft.harness.Await;
+import org.pgraft.node.settings.Settings;
 import org.pgraft.node.settings.TestSettings;
 import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.SharedCredentials;
+import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.version.LaterVersionException;
 
 /** Shared credentials of a later version are refused. They would lose their new fields if they were written again. */
@@ -55,7 +57,30 @@ final class LaterCredentialsTest {
         keeper.offer(known.next(known.used()));
         Await.until("the offer is refused", () -> keeper.error().endsWith(MESSAGE));
         assertArrayEquals(later, Files.readAllBytes(directory.shared()));
-        assertEquals(Optional.empty(), keeper().used());
+    }
+
+    @Test
+    void when_the_file_has_a_later_version_then_the_engine_does_not_start() throws Exception {
+        Files.write(new CredentialsDirectory(temp).shared(), later);
+        ConfigException refusal = assertThrows(ConfigException.class, () -> CredentialKeeper.prepare(settings()));
+        assertEquals(List.of(MESSAGE, LaterVersionException.HINT), List.of(refusal.getMessage(), refusal.hint()));
+    }
+
+    @Test
+    void when_a_proposal_has_a_later_version_then_it_stays_unlike_a_malformed_one() throws Exception {
+        CredentialsDirectory directory = new CredentialsDirectory(temp);
+        directory.install(known, "n1", "127.0.0.1");
+        CredentialKeeper keeper = keeper();
+        Files.write(directory.proposed(), later);
+        keeper.check();
+        Await.until("the proposal is refused", () -> keeper.error().endsWith(MESSAGE));
+        assertArrayEquals(later, Files.readAllBytes(directory.proposed()));
+
+        Files.writeString(directory.proposed(), "malformed");
+        keeper.check();
+        Await.until("the next refusal", () -> !keeper.error().endsWith(MESSAGE));
+        assertFalse(Files.exists(directory.proposed()));
+        assertEquals(known, directory.read());
     }
 
     @Test
@@ -69,9 +94,11 @@ final class LaterCredentialsTest {
     }
 
     private CredentialKeeper keeper() throws Exception {
-        return new CredentialKeeper(
-                TestSettings.parse(
-                        List.of("pgdata=" + temp.resolve("data"), "credentials_dir=" + temp, "allow_insecure=on")),
-                TestAuthority.none());
+        return new CredentialKeeper(settings(), TestAuthority.none());
+    }
+
+    private Settings settings() throws Exception {
+        return TestSettings.parse(
+                List.of("pgdata=" + temp.resolve("data"), "credentials_dir=" + temp, "allow_insecure=on"));
     }
 }
