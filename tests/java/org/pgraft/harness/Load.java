@@ -81,12 +81,17 @@ public final class Load {
                 }
             } catch (SQLException e) {
                 errors.incrementAndGet();
-                if (!ALLOWED.contains(String.valueOf(e.getSQLState()))) {
+                if (!ALLOWED.contains(String.valueOf(e.getSQLState())) && !isRecoveryConflict(e)) {
                     unexpectedErrors.add(e.getSQLState() + " on " + node + ": " + e.getMessage());
                 }
                 pause();
             }
         }
+    }
+
+    /** PostgreSQL cancels any statement on a standby that has delayed the replay of WAL for too long. */
+    private static boolean isRecoveryConflict(SQLException e) {
+        return "40001".equals(e.getSQLState()) && e.getMessage().contains("conflict with recovery");
     }
 
     private void pause() {
