@@ -18,6 +18,7 @@ final class StopGuard {
     /** Members that have waited for the same one stop in turn. The first has stopped after this time. */
     private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    private long servedNanos;
     private long neededNanos;
     private long untilNanos;
 
@@ -27,14 +28,18 @@ final class StopGuard {
      * @param answered whether {@code seen} is a recent answer of the leader
      */
     long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
+        final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
         if (answered && seen.served()) {
-            final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
+            servedNanos = now;
             if (voters.contains(self) && !RestartDecision.canSpare(self, voters, seen)) {
                 neededNanos = now;
                 untilNanos = now + VALID_NANOS + turn;
             } else {
                 untilNanos = Math.min(untilNanos, neededNanos + turn);
             }
+        } else if (now < untilNanos) {
+            // The member before this one can have been the primary or the leader. The election needs this one.
+            untilNanos = servedNanos + VALID_NANOS + turn;
         }
         return untilNanos;
     }
