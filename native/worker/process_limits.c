@@ -24,7 +24,7 @@
 #include "worker/process_limits.h"
 
 #define FILES_NEEDED   256
-#define THREADS_NEEDED 64
+#define THREADS_NEEDED 96
 
 #define MB (INT64CONST(1024) * 1024)
 
