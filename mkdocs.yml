@@ -114,4 +114,5 @@ nav:
   - Contributing:
       - Contributing: contributing.md
       - Testing: testing.md
+      - Tests of version 1.0: release-tests.md
       - Defects in Ratis: ratis.md
