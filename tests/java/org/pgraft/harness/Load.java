@@ -30,6 +30,7 @@ public final class Load {
     private final List<Thread> threads = new ArrayList<>();
     private volatile boolean stopped;
     private volatile boolean slow;
+    private volatile boolean expectsConflicts;
 
     private Load() {}
 
@@ -81,7 +82,7 @@ public final class Load {
                 }
             } catch (SQLException e) {
                 errors.incrementAndGet();
-                if (!ALLOWED.contains(String.valueOf(e.getSQLState())) && !isRecoveryConflict(e)) {
+                if (!ALLOWED.contains(String.valueOf(e.getSQLState())) && !isExpectedConflict(e)) {
                     unexpectedErrors.add(e.getSQLState() + " on " + node + ": " + e.getMessage());
                 }
                 pause();
@@ -89,9 +90,13 @@ public final class Load {
         }
     }
 
-    /** PostgreSQL cancels any statement on a standby that has delayed the replay of WAL for too long. */
-    private static boolean isRecoveryConflict(SQLException e) {
-        return "40001".equals(e.getSQLState()) && e.getMessage().contains("conflict with recovery");
+    /** Under lasting load, PostgreSQL cancels statements on a standby that delay the replay of WAL. */
+    public void expectRecoveryConflicts() {
+        expectsConflicts = true;
+    }
+
+    private boolean isExpectedConflict(SQLException e) {
+        return expectsConflicts && String.valueOf(e.getMessage()).contains("conflict with recovery");
     }
 
     private void pause() {

@@ -111,6 +111,7 @@ final class SoakTest {
                 random);
         Load keys = Load.during(cluster.nodes(), cluster.nodes().size(), load -> {
             load.slowDown();
+            load.expectRecoveryConflicts();
             RoundResult result = round.run(operation.toString(), () -> {
                 String evidence = carryOut(operation);
                 TimeUnit.NANOSECONDS.sleep(end - System.nanoTime());
