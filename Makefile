@@ -50,8 +50,8 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
-	panels check check-all check-release matrix coverage format lint analyze reference site demo demo-picture deb sbom \
-	chart kubernetes arm64 dist release reproducible soak clean headers help FORCE require-server require-jdk
+	panels check check-ci check-all check-release matrix coverage format lint analyze reference site demo demo-picture \
+	deb sbom chart kubernetes arm64 dist release reproducible soak clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -209,7 +209,10 @@ panels: all ## create the picture of the dashboard for docs/reference/metrics.md
 check: ## install what is missing; run the most important tests, in 10 minutes
 	@tests/check
 
-check-all: ## the same, and all that a change must pass: unit, simulations, regress, it, guard, FauxDB
+check-ci: ## the same, all unit tests and simulations, a scenario for each mechanism, guard, and FauxDB
+	@tests/check --ci
+
+check-all: ## the same, and all other scenarios that are not long
 	@tests/check --all
 
 check-release: ## the additional tests before a release, such as long, matrix and chaos, and its files; several hours

@@ -21,7 +21,7 @@ jobs:
         with:
           persist-credentials: false
       - name: Run everything that a change must pass
-        run: sudo .ci/run
+        run: sudo .ci/run --all
       - name: Make the logs readable
         if: failure()
         run: sudo chmod -R a+rX target

@@ -11,6 +11,7 @@ import org.pgraft.harness.LogsOnFailure;
 @Tag("cluster")
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
+@Tag("ci")
 final class BriefChaosTest {
     @Test
     void when_faults_are_injected_then_all_responses_are_consistent_and_the_cluster_recovers() throws Exception {

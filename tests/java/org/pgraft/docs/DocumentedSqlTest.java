@@ -36,6 +36,7 @@ import org.pgraft.harness.TestCluster;
  */
 @Tag("cluster")
 @Timeout(value = 4, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class DocumentedSqlTest {
     private static final Pattern IN_A_LINE =
             Pattern.compile("`((?:SELECT|GRANT|CREATE EXTENSION|ALTER EXTENSION|SET) [^`]*)`");

@@ -37,9 +37,11 @@ final class MechanismsTest {
                     .toList();
 
             assertFalse(tests.isEmpty(), "no such test: " + cell.group());
-            assertFalse(
-                    isLong(scenarios) || tests.stream().anyMatch(MechanismsTest::isLong),
-                    "a long test: " + cell.group());
+            for (Method test : tests) {
+                List<String> tags = Stream.concat(tags(scenarios), tags(test)).toList();
+                assertFalse(tags.contains("long"), "a long test: " + test.getName());
+                assertTrue(tags.contains("core") || tags.contains("ci"), "not run by .ci/run: " + test.getName());
+            }
         }
     }
 
@@ -53,8 +55,8 @@ final class MechanismsTest {
         }
     }
 
-    private static boolean isLong(AnnotatedElement element) {
+    private static Stream<String> tags(AnnotatedElement element) {
         return AnnotationSupport.findRepeatableAnnotations(element, Tag.class).stream()
-                .anyMatch(tag -> tag.value().equals("long"));
+                .map(Tag::value);
     }
 }

@@ -20,6 +20,7 @@ import org.pgraft.harness.TestNode;
  */
 @Tag("cluster")
 @Timeout(value = 6, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class SqlPagesTest {
     private static final Duration UNTIL = Duration.ofMinutes(1);
 

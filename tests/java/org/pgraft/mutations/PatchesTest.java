@@ -16,6 +16,7 @@ import org.pgraft.harness.PatchedBuild;
 /** The patches of "make mutations" and of the rolling upgrade still fit the sources. */
 @Tag("cluster")
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+@Tag("ci")
 final class PatchesTest {
     @Test
     void when_a_patch_is_applied_then_pgraft_compiles() throws Exception {

@@ -13,6 +13,7 @@ import org.pgraft.harness.LogsOnFailure;
 @Tag("alone") // its clients would take the CPU from the servers of another test
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
+@Tag("ci")
 final class BriefDatabaseChaosTest {
     /** The pause and the partition are long enough for a failover, and a server is killed during each command. */
     private static final long SEED = 648;

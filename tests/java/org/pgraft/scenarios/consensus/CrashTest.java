@@ -102,6 +102,7 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_follower_needs_purged_log_entries_then_it_gets_a_snapshot() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.snapshot_interval", "100", "pgraft.max_log_entries", "100"));
         TestNode follower = cluster.follower();

@@ -75,6 +75,7 @@ final class FullDiskTest extends ClusterTest {
 
     /** Sessions can still read, but not add data. */
     @Test
+    @Tag("ci")
     void when_only_the_disk_of_the_data_is_full_then_a_standby_takes_over(FailoverCluster cluster) throws Exception {
         TestNode full = cluster.standbys().get(0);
         moveToSmallDisk(cluster, full);

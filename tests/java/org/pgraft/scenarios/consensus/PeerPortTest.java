@@ -53,6 +53,7 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_clients_send_random_bytes_then_the_cluster_is_not_affected() throws Exception {
         Random random = new Random(SEED);
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {

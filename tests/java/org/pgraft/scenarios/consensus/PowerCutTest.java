@@ -15,6 +15,7 @@ import org.pgraft.scenarios.ClusterTest;
 /** No acknowledged write is lost in a power cut, which loses all data that was not synced. */
 final class PowerCutTest extends ClusterTest {
     @Test
+    @Tag("ci")
     void when_all_nodes_lose_power_under_load_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         Map<TestNode, FaultyDisk> disks = start(cluster);

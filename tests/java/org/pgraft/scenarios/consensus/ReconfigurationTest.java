@@ -22,6 +22,7 @@ import org.pgraft.scenarios.ClusterTest;
 /** Membership changes under load, with crashed members, and during a network partition. */
 final class ReconfigurationTest extends ClusterTest {
     @Test
+    @Tag("ci")
     void when_members_change_under_load_then_no_write_is_lost() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode first = cluster.leader();

@@ -81,6 +81,7 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_checkpoint_fills_the_queue_of_the_disk_then_there_is_no_election_and_no_session_ends()
             throws Exception {
         long epoch = cluster.epoch();
@@ -245,6 +246,7 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_standbys_lack_the_blocks_of_the_primary_then_they_load_them_and_a_switchover_waits() throws Exception {
         TestNode target = cluster.standbys().get(0);
         TestNode restarted = cluster.standbys().get(1);

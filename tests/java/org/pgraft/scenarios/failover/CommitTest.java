@@ -23,6 +23,7 @@ import org.pgraft.harness.WaitingCommit;
  * primary.
  */
 @Tag("processes")
+@Tag("ci")
 final class CommitTest extends CommitFixture {
     @Test
     @Tag("core")

@@ -132,6 +132,7 @@ final class FailoverTest extends ClusterTest {
     /** The first request waits until the server has handed over. */
     @ParameterizedTest
     @ValueSource(strings = {"INT", "QUIT"})
+    @Tag("ci")
     void when_a_second_request_stops_the_primary_while_it_hands_over_then_a_standby_takes_over_with_all_commits(
             String second, FailoverCluster cluster) throws Exception {
         TestNode stopped = cluster.primary();

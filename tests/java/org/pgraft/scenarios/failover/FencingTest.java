@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -20,6 +21,7 @@ import org.pgraft.scenarios.ClusterTest;
 import org.postgresql.PGConnection;
 
 /** A primary whose lease was not renewed in time serves only operators. */
+@Tag("ci")
 final class FencingTest extends ClusterTest {
     private static final String FENCED = "57P03";
     private static final String INSERT = "INSERT INTO item SELECT count(*) + 1 FROM item";

@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -36,6 +37,7 @@ import org.postgresql.PGConnection;
  * The connections and hooks that docs/explanation/security.md lists. A {@link HostileRole} owns the database that they
  * use. After each test, nobody has run its code.
  */
+@Tag("ci")
 final class HostileRoleTest extends ClusterTest {
     private static final String PASSWORD = "hidden_word";
 

@@ -95,6 +95,7 @@ final class LogicalReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_primary_fails_then_the_subscriber_receives_all_changes_from_the_next_one() throws Exception {
         FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of());
         TestNode subscriber = subscriber(cluster, "WITH (failover = true)");

@@ -324,6 +324,7 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_agent_is_killed_during_a_pause_then_clients_continue_on_the_new_primary() throws Exception {
         try (Session open = begin();
                 Session idle = pooler.connect()) {

@@ -78,6 +78,7 @@ final class RoleCommandsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_commands_hang_then_switchover_and_shutdown_do_not_wait_and_the_latest_role_follows() throws Exception {
         FailoverCluster cluster = started();
         TestNode first = cluster.primary();

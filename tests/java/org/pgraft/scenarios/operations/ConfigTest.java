@@ -15,6 +15,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
@@ -139,6 +140,7 @@ final class ConfigTest extends ConfigFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_one_member_lacks_a_library_or_hangs_then_the_error_names_it() throws Exception {
         long version = primary.number(VERSION);
         for (TestNode node : cluster.cluster().others(standby)) {

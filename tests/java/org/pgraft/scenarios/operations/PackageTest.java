@@ -29,6 +29,7 @@ import org.testcontainers.utility.MountableFile;
 
 /** Installs and uses the Debian packages and the container image, which tests/container/package builds. */
 @Tag("cluster")
+@Tag("ci")
 final class PackageTest extends PackageFixture {
     private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
     private static final String PACKAGE = "postgresql-17-pgraft";

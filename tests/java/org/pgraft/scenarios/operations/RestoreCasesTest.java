@@ -116,6 +116,7 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_the_source_crashes_then_the_old_data_stays_before_the_commit_and_is_replaced_after_it() throws Exception {
         start();
         backUp("monday");

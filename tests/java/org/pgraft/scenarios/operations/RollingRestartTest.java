@@ -208,6 +208,7 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_a_restart_is_canceled_then_it_ends_but_a_crash_of_the_leader_does_not_end_it() throws Exception {
         start();
         TestNode primary = cluster.primary();

@@ -27,6 +27,7 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_a_standby_has_lost_its_files_then_it_returns_without_a_copy_of_the_primary_and_can_take_over()
             throws Exception {
         final TestNode lost = cluster.primary();

@@ -85,6 +85,7 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_servers_are_killed_before_and_after_the_deciding_entry_then_no_commit_is_lost() throws Exception {
         startWithFaultyDisks(false);
 

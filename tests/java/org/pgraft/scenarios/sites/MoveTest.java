@@ -40,6 +40,7 @@ final class MoveTest extends SitesFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_all_machines_have_new_addresses_then_one_command_on_each_loses_nothing() throws Exception {
         token = Machines.token(pgraft(n1, "init", "--yes", withFormerAddress(n1)));
         TestNode n2 = joinedAtFormerAddress();

@@ -21,6 +21,7 @@ import org.pgraft.harness.TestNode;
 @Tag("processes")
 final class RecoveryTest extends SitesFixture {
     @Test
+    @Tag("ci")
     void when_a_cut_off_site_takes_over_then_the_old_one_is_fenced_at_the_first_contact_and_keeps_its_commits()
             throws Exception {
         form(1, 2);

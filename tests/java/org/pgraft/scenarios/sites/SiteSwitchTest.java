@@ -29,6 +29,7 @@ import org.pgraft.harness.TestPooler;
 @Tag("processes")
 final class SiteSwitchTest extends SitesFixture {
     @Test
+    @Tag("ci")
     void when_a_site_takes_over_and_gives_back_then_the_votes_follow_and_its_absence_disturbs_nothing()
             throws Exception {
         form(3, 1);

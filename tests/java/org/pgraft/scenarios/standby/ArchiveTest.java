@@ -75,6 +75,7 @@ final class ArchiveTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_primary_fails_before_it_has_archived_its_wal_then_the_next_one_archives_it(FailoverCluster cluster)
             throws Exception {
         TestNode failed = cluster.primary();

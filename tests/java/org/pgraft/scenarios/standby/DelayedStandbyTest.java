@@ -69,6 +69,7 @@ final class DelayedStandbyTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_only_the_delayed_standby_has_the_last_commit_then_it_keeps_its_delay_and_its_files() throws Exception {
         FailoverCluster cluster = started();
         TestNode delayed = cluster.nodes().get(2);

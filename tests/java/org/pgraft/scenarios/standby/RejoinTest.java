@@ -119,6 +119,7 @@ final class RejoinTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_killed_primary_has_own_commits_then_it_is_rewound_or_copied(FailoverCluster cluster) throws Exception {
         createItems(cluster);
         createReplicator(cluster);

@@ -184,6 +184,7 @@ final class BackupTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_majority_is_lost_under_load_then_acknowledged_writes_are_rescued_from_the_leader() throws Exception {
         TestCluster cluster = cluster(3);
         Load load = Load.during(cluster.nodes(), 6, writes -> {

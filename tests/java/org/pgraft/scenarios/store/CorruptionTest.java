@@ -222,6 +222,7 @@ final class CorruptionTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_keys_or_changes_are_out_of_order_then_corruption_is_detected() throws Exception {
         TestNode node = cluster(1).node(1);
         // From this revision on, the bytes are no special characters of sed.

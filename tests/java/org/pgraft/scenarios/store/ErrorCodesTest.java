@@ -22,6 +22,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Rejected calls return the documented SQLSTATE and change nothing. */
+@Tag("ci")
 final class ErrorCodesTest extends ClusterTest {
     private static TestCluster shared;
 

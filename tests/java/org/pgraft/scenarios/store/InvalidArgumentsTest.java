@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
@@ -20,6 +21,7 @@ import org.pgraft.scenarios.ClusterTest;
  * Calls every function of the extension in pg_proc with nulls and extreme arguments. A call may succeed or fail, but no
  * process may crash.
  */
+@Tag("ci")
 final class InvalidArgumentsTest extends ClusterTest {
     private static final long SEED = 20_240_917;
     private static final int RANDOM_CALLS = 12;

@@ -18,6 +18,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** TTL leases and locks, also when leaders crash. */
+@Tag("ci")
 final class TtlLeaseTest extends ClusterTest {
     private static final String MISSING = "42704";
 

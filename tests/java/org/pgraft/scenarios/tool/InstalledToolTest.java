@@ -15,6 +15,7 @@ import org.pgraft.harness.Tool;
 
 /** The installation and the launcher of the program {@code pgraft}. Needs the build, but no server. */
 @Tag("cluster")
+@Tag("ci")
 final class InstalledToolTest {
     @TempDir
     Path directory;

@@ -79,6 +79,7 @@ final class MemberRolesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_there_are_two_servers_and_a_witness_then_any_of_them_can_be_lost() throws Exception {
         FailoverCluster cluster = started("pgraft.witness", "on");
         TestNode witness = last(cluster);

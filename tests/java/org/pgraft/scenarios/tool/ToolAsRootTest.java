@@ -26,6 +26,7 @@ import org.pgraft.harness.Tool;
 /** The user postgres attacks the commands of root. Most tests need the program, but no server. */
 @Tag("cluster")
 @Tag("processes")
+@Tag("ci")
 final class ToolAsRootTest {
     private static final int PATIENCE_MILLIS = 120_000;
 

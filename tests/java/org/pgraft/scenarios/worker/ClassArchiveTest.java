@@ -24,6 +24,7 @@ import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.worker.engine.Engine;
 
 /** The class data sharing archive that the installation creates for the JVM of the worker. */
+@Tag("ci")
 final class ClassArchiveTest extends ClusterTest {
     private static final String ARCHIVE = "pgraft.jsa";
 

@@ -75,6 +75,7 @@ final class JvmCrashTest extends ClusterTest {
 
     @ParameterizedTest
     @EnumSource(names = {"UNCAUGHT_ERROR", "HANGING_ROUND", "SYSTEM_EXIT"})
+    @Tag("ci")
     void when_the_jvm_crashes_then_sessions_continue_and_waiting_calls_fail(Crash crash) throws Exception {
         TestCluster cluster = closeAfterTest(
                 TestCluster.prepared(3, Map.of("pgraft.hang_timeout", "3s", "pgraft.command_timeout", LONG_TIMEOUT)));

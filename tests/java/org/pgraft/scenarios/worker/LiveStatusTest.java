@@ -28,6 +28,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The status page of the metrics port and its data, during failovers. */
+@Tag("ci")
 final class LiveStatusTest extends ClusterTest {
     private static final String TOKEN = "secret";
 

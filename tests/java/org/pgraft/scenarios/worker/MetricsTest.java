@@ -32,6 +32,7 @@ import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The metrics page and the load balancer pages of real servers. */
+@Tag("ci")
 public final class MetricsTest extends ClusterTest {
     @TempDir
     private Path root;
