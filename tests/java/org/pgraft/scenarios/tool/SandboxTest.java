@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -93,6 +94,29 @@ final class SandboxTest {
             assertNotEquals(0, run(arguments.toArray(String[]::new)).status(), () -> "init " + wrong);
             assertFalse(Files.exists(parent.resolve("cluster")), () -> "init " + wrong + " left files");
         }
+    }
+
+    /** An attempt of the same command can still run on the server after its timeout. */
+    @Test
+    void when_another_session_creates_the_extension_at_the_same_time_then_the_start_succeeds() throws Exception {
+        creator().text("sandbox", "init", "--nodes", "1");
+        text("sandbox", "start");
+        sql("n1", "DROP EXTENSION pgraft");
+        CompletableFuture<String> other = CompletableFuture.supplyAsync(() -> sql("n1", """
+            CREATE EXTENSION pgraft;
+            DO $$ BEGIN
+              WHILE NOT EXISTS (SELECT FROM pg_locks WHERE NOT granted) LOOP PERFORM pg_sleep(0.1); END LOOP;
+            END $$
+            """));
+        Await.until(
+                "the other session waits before its commit",
+                () -> sql("n1", "SELECT count(*) FROM pg_stat_activity WHERE wait_event = 'PgSleep'")
+                        .equals("1"));
+
+        text("sandbox", "start");
+
+        other.get();
+        assertEquals("t", sql("n1", "SELECT pgraft_is_leader()"));
     }
 
     @Test
