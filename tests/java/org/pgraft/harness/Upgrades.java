@@ -155,7 +155,8 @@ public record Upgrades(FailoverCluster cluster) {
 
     /** Prepares and begins an upgrade, and waits until pg_upgrade hangs in the pause. Its temporary server runs. */
     public void runUntilPgUpgrade(String... options) throws InterruptedException {
-        prepare(Stream.concat(Stream.of(beforePgUpgrade("")), Stream.of(options))
+        // The test decides how long the pause lasts. A later option replaces an earlier one.
+        prepare(Stream.concat(Stream.of(beforePgUpgrade(""), "max_pause=600"), Stream.of(options))
                 .toArray(String[]::new));
         TestNode source = source();
         String mark = programs() + "/hangs";
