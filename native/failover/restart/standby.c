@@ -69,7 +69,7 @@ fail(void)
 	ereport(FATAL, (errcode_for_file_access(), errmsg("could not write file \"%s\": %m", STANDBY_SIGNAL_FILE)));
 }
 
-/* Replaces the content of the file, which is empty for 0. */
+/* Replaces the content of the file, which is empty for 0.  Later versions read it, so never change the format. */
 static void
 record(int file, int64 own_wal)
 {

@@ -43,6 +43,9 @@ typedef struct Fork
 	XLogRecPtr position;
 } Fork;
 
+/* The next start can have a later version, and would remove the wrong WAL. */
+StaticAssertDecl(sizeof(Fork) == 16 && offsetof(Fork, position) == 8, "another layout needs another FORK_FILE");
+
 /* Whether this is a delayed standby.  On other servers, settings.c overrides the setting. */
 bool
 pgraft_delay_is_used(void)

@@ -124,13 +124,9 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
     }
 
     private void resume() throws IOException, InterruptedException {
-        final String[] lines = Files.readString(RenamingSteps.JOURNAL).split("\n", 5);
-        Account.named(lines[0]).orElseThrow().become();
-        final Renaming renaming = new Renaming(
-                DebianCluster.withConfig(Path.of(lines[1])).orElseThrow(),
-                DebianCluster.withConfig(Path.of(lines[2])).orElseThrow(),
-                Path.of(lines[4]),
-                Boolean.parseBoolean(lines[3]));
+        final String journal = Files.readString(RenamingSteps.JOURNAL);
+        Account.named(journal.substring(0, journal.indexOf('\n'))).orElseThrow().become();
+        final Renaming renaming = Renaming.fromJournal(journal);
         // If nothing has moved yet, the command begins again, with its checks.
         if (Files.notExists(renaming.from().config()) || Files.notExists(renaming.data())) {
             final Plan plan = new Plan();

@@ -35,12 +35,16 @@ import picocli.CommandLine.Option;
                 + " stopped. The last member continues as a normal PostgreSQL server. Run this command"
                 + " as root.")
 public final class LeaveCommand implements Action {
-    /** What becomes of the server. */
-    private enum Outcome {
+    /** What becomes of the server. A file has the name while the command runs. */
+    enum Outcome {
         /** It continues without pgraft, and accepts writes. */
         ALONE,
         /** Another server has the same data and accepts writes, so this one must remain a standby. */
-        COPY
+        COPY;
+
+        static Outcome read(Path file) throws IOException {
+            return valueOf(Files.readString(file));
+        }
     }
 
     @Option(
@@ -68,9 +72,8 @@ public final class LeaveCommand implements Action {
         final Plan plan = new Plan();
         Outcome outcome = Outcome.ALONE;
         if (machine.node().isPresent() || Files.exists(machine.leaving())) {
-            outcome = Files.exists(machine.leaving())
-                    ? Outcome.valueOf(Files.readString(machine.leaving()))
-                    : planRemoval(machine, plan, out);
+            outcome =
+                    Files.exists(machine.leaving()) ? Outcome.read(machine.leaving()) : planRemoval(machine, plan, out);
             planServer(machine, service, outcome, plan);
         } else {
             machine.files().planRetirement(plan);

@@ -42,6 +42,16 @@ record Renaming(DebianCluster from, DebianCluster to, Path data, boolean movesDa
         return new Renaming(from, to, data, data.equals(from.defaultData()) && canMove(data, to.defaultData()));
     }
 
+    /** Reads the text of {@link RenamingSteps#JOURNAL}, whose first line is the user. */
+    static Renaming fromJournal(String journal) {
+        final String[] lines = journal.split("\n", 5);
+        return new Renaming(
+                DebianCluster.withConfig(Path.of(lines[1])).orElseThrow(),
+                DebianCluster.withConfig(Path.of(lines[2])).orElseThrow(),
+                Path.of(lines[4]),
+                Boolean.parseBoolean(lines[3]));
+    }
+
     /** Mount points stay, and so do directories that links lead to. */
     private static boolean canMove(Path data, Path target) throws IOException {
         final List<Path> fixed = new ArrayList<>();

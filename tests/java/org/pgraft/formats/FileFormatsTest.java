@@ -160,6 +160,19 @@ final class FileFormatsTest {
         });
     }
 
+    /** The names of join tokens depend on these lines, so another text would revoke them. */
+    @Test
+    void when_the_secrets_of_the_members_are_written_then_they_match_the_committed_ones() throws Exception {
+        CredentialsDirectory own = new CredentialsDirectory(Files.createTempDirectory(temp, "credentials"));
+        own.derive(SharedCredentials.of("only-a-sample", derive(SECRET)));
+        String secrets = Files.readString(own.secrets());
+        Formats.check(
+                "secrets",
+                temp,
+                directory -> Files.writeString(directory.resolve("secrets"), secrets),
+                directory -> assertEquals(Files.readString(directory.resolve("secrets")), secrets));
+    }
+
     /** The sources must contain no private keys, so their checksums take their places. */
     private static Generation derive(String secret) throws Exception {
         Generation real = Generation.derive(secret);

@@ -46,6 +46,11 @@ public final class Formats {
             write.run(written);
             copy(written, current);
         }
+        return versions(name);
+    }
+
+    /** Returns the folders of a sample. */
+    public static List<Path> versions(String name) throws IOException {
         List<Path> found = DurableFile.list(ROOT).stream()
                 .map(version -> version.resolve(name))
                 .filter(Files::isDirectory)

@@ -56,6 +56,16 @@ final class PoolerFormatsTest {
     }
 
     @Test
+    void when_a_committed_route_is_read_then_it_has_its_servers(@TempDir Path temp) throws Exception {
+        List<Address> route = List.of(FIRST, new Address("db2.example", FIRST.port()));
+        Formats.check(
+                "route",
+                temp,
+                directory -> new PgBouncer("reads", 6433, directory).follow(route, false, false),
+                directory -> assertEquals(route, new PgBouncer("reads", 6433, directory).servers()));
+    }
+
+    @Test
     void when_the_files_have_a_later_version_then_only_a_new_setup_replaces_them(@TempDir Path temp) throws Exception {
         write(temp);
         Path settings = temp.resolve("agent.conf");

@@ -22,7 +22,7 @@ final class ConfigFilesTest {
     @TempDir
     Path directory;
 
-    private interface Edit {
+    interface Edit {
         void on(ConfigFiles files) throws IOException;
     }
 
@@ -78,6 +78,10 @@ final class ConfigFilesTest {
     }
 
     private void edit(Edit edit) throws Exception {
+        edit(directory, edit);
+    }
+
+    static void edit(Path directory, Edit edit) throws Exception {
         ConfigFiles files = new ConfigFiles(
                 directory.resolve("postgresql.conf"),
                 directory.resolve("postgresql.auto.conf"),
