@@ -177,7 +177,7 @@ final class Nodes {
     static void createExtension(Node node) throws InterruptedException {
         Wait.until(START_LIMIT, () -> {
             try (Session session = Session.open(node.endpoint())) {
-                session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
+                session.createExtension();
                 return true;
             }
         });

@@ -130,7 +130,7 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
         out.say("waiting for the primary");
         final Primary primary = machine.primary();
         primary.run(session -> {
-            session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");
+            session.createExtension();
             new MemberRoles(session).repair();
         });
         DurableFile.replace(machine.credentials().formed(node.clusterId()), new byte[0], "rw-------");

@@ -58,6 +58,8 @@ public final class Session implements AutoCloseable {
     /** The SQLSTATEs for a lock that is not available, and for dependent objects. */
     private static final List<String> IN_USE = List.of("55P03", "2BP01");
 
+    private static final String UNIQUE_VIOLATION = "23505";
+
     private static final short POLLIN = 1;
 
     private static volatile boolean rootForbidden;
@@ -288,6 +290,20 @@ public final class Session implements AutoCloseable {
         }
         rows("COMMIT");
         return Optional.empty();
+    }
+
+    /** Creates the extension pgraft unless it exists. Call it outside of a transaction. */
+    public void createExtension() {
+        final String statement = "CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public";
+        try {
+            rows(statement);
+        } catch (ToolException e) {
+            if (!UNIQUE_VIOLATION.equals(e.sqlState())) {
+                throw e;
+            }
+            // Another session has created it meanwhile, for example that of an attempt which has timed out.
+            rows(statement);
+        }
     }
 
     /** The SCRAM secret for {@code PASSWORD} in a command, so that the server never receives the password. */
