@@ -23,7 +23,6 @@ import org.pgraft.harness.WaitingCommit;
  * primary.
  */
 @Tag("processes")
-@Tag("ci")
 final class CommitTest extends CommitFixture {
     @Test
     @Tag("core")
@@ -67,6 +66,7 @@ final class CommitTest extends CommitFixture {
 
     /** The publisher forgets changes that a subscription has confirmed. So no election may lose them. */
     @Test
+    @Tag("ci")
     void when_standbys_do_not_respond_then_a_subscription_neither_shows_nor_confirms_changes() throws Exception {
         TestNode publisher = cluster.cluster()
                 .addServer("publisher", Map.of("wal_level", "logical", "max_prepared_transactions", "10"));

@@ -44,7 +44,6 @@ final class MajorUpgradeTest extends UpgradeFixture {
             """;
 
     @Test
-    @Tag("ci")
     void when_the_cluster_is_upgraded_under_load_then_no_client_sees_an_error_and_everything_stays() throws Exception {
         create(3, Map.of());
         start(2);

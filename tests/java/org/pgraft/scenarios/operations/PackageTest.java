@@ -29,7 +29,6 @@ import org.testcontainers.utility.MountableFile;
 
 /** Installs and uses the Debian packages and the container image, which tests/container/package builds. */
 @Tag("cluster")
-@Tag("ci")
 final class PackageTest extends PackageFixture {
     private static final String ENGINE = "/usr/lib/postgresql/17/lib/pgraft";
     private static final String PACKAGE = "postgresql-17-pgraft";
@@ -37,6 +36,7 @@ final class PackageTest extends PackageFixture {
     private static final String OTHER_USER = "12345:54321";
 
     @Test
+    @Tag("ci")
     void when_the_packages_are_installed_then_they_work_and_can_be_removed_completely() throws Exception {
         GenericContainer<?> machine =
                 container(bare).withCommand("sleep", "infinity").waitingFor(Wait.forSuccessfulCommand("true"));
@@ -443,6 +443,7 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
+    @Tag("ci")
     void when_the_image_gets_no_password_then_it_stops_with_an_error() throws Exception {
         Output output = Command.run(
                 List.of("docker", "run", "--rm", "--label", ContainerBackend.OWNER + "=" + Owner.self(), image));

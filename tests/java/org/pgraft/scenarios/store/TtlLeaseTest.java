@@ -18,7 +18,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** TTL leases and locks, also when leaders crash. */
-@Tag("ci")
 final class TtlLeaseTest extends ClusterTest {
     private static final String MISSING = "42704";
 

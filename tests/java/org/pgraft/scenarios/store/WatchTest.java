@@ -19,7 +19,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Watches on every node receive each change once and in order, also when leaders crash. */
-@Tag("ci")
 final class WatchTest extends ClusterTest {
     private static final int WRITES = 200;
 

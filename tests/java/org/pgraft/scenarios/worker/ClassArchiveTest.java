@@ -24,7 +24,6 @@ import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.worker.engine.Engine;
 
 /** The class data sharing archive that the installation creates for the JVM of the worker. */
-@Tag("ci")
 final class ClassArchiveTest extends ClusterTest {
     private static final String ARCHIVE = "pgraft.jsa";
 
@@ -32,6 +31,7 @@ final class ClassArchiveTest extends ClusterTest {
     private static final int DEPTH_OF_BINARIES = 5;
 
     @Test
+    @Tag("ci")
     void when_a_worker_runs_then_it_maps_the_archive_without_relocation() throws Exception {
         TestNode node = cluster(1).node(1);
         List<String> mapped = maps(node);
@@ -67,6 +67,7 @@ final class ClassArchiveTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_classes_are_listed_for_the_archive_then_they_exist() throws Exception {
         List<String> listed = Files.readAllLines(Path.of("packaging/installed/pgraft.classlist")).stream()
                 .filter(line -> line.startsWith("org/pgraft/"))
@@ -82,6 +83,7 @@ final class ClassArchiveTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_classes_are_added_to_the_engine_then_the_list_has_most_of_them() throws Exception {
         Set<String> listed = new HashSet<>();
         for (String line : Files.readAllLines(Path.of("packaging/installed/pgraft.classlist"))) {
