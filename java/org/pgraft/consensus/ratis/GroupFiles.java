@@ -166,7 +166,7 @@ public final class GroupFiles implements GroupStorage {
         final Path current = current(target);
         final Path votes = VoteFile.in(current);
         try {
-            LastGoodCopy.restoreIfEmpty(votes, DirectorySync.FSYNC);
+            VoteFile.restoreIfIncomplete(current, DirectorySync.FSYNC);
             LastGoodCopy.restoreIfEmpty(ConfigurationFile.in(current), DirectorySync.FSYNC);
             if (Files.exists(votes)) {
                 VoteFile.read(current);

@@ -1,9 +1,11 @@
 package org.pgraft.consensus.ratis.storage;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.function.Predicate;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
 
@@ -11,8 +13,8 @@ import org.pgraft.shared.os.DurableFile;
  * Keeps a copy of a small file that Ratis replaces, in {@code <name>.kept} next to it. Stateless.
  *
  * <p>Works around Ratis 3.3.0: {@code AtomicFileOutputStream} renames the new file into place even if a write failed,
- * so a full disk leaves an empty file. Observed in {@code DiskFailureTest}. Remove this class when a failed write keeps
- * the old file.
+ * so a full disk leaves an empty file, and a full heap a part of one. Observed in {@code DiskFailureTest} and
+ * {@code JvmCrashTest}. Remove this class when a failed write keeps the old file.
  */
 public final class LastGoodCopy {
     private LastGoodCopy() {}
@@ -34,8 +36,15 @@ public final class LastGoodCopy {
 
     /** Restores the file from its copy if it is empty and the copy exists. */
     public static void restoreIfEmpty(Path file, DirectorySync sync) throws IOException {
+        restoreIf(file, String::isEmpty, sync);
+    }
+
+    /** The same for other results of a failed write. {@code incomplete} gets one character for each byte. */
+    static void restoreIf(Path file, Predicate<String> incomplete, DirectorySync sync) throws IOException {
         final Path copy = of(file);
-        if (Files.exists(file) && Files.size(file) == 0 && Files.exists(copy)) {
+        if (Files.exists(file)
+                && Files.exists(copy)
+                && incomplete.test(Files.readString(file, StandardCharsets.ISO_8859_1))) {
             DurableFile.replace(file, Files.readAllBytes(copy), sync);
         }
     }

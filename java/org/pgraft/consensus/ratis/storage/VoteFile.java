@@ -5,7 +5,9 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import org.pgraft.shared.os.CorruptFileException;
+import org.pgraft.shared.os.DirectorySync;
 
 /**
  * The file in which Ratis stores the term and the vote of a node (Raft paper, figure 2: currentTerm and votedFor). The
@@ -17,9 +19,20 @@ import org.pgraft.shared.os.CorruptFileException;
 public record VoteFile(Path file, long term, String votedFor) {
     private static final String NAME = "raft-meta";
 
+    /** A complete file has two comments, the term and the vote. This is a beginning that lacks one of the two. */
+    private static final Pattern INCOMPLETE = Pattern.compile("(#.*\n){0,2}(#.*|(term|votedFor)=\\d*\n?)?");
+
     /** Path of the file. */
     public static Path in(Path directory) {
         return directory.resolve(NAME);
+    }
+
+    /**
+     * Restores the last durable vote if Ratis has not finished the file. Ratis also installs the file after an error
+     * between two lines, for example if the heap is full.
+     */
+    public static void restoreIfIncomplete(Path directory, DirectorySync sync) throws IOException {
+        LastGoodCopy.restoreIf(in(directory), INCOMPLETE.asMatchPredicate(), sync);
     }
 
     /**

@@ -33,11 +33,11 @@ final class CorruptionTest extends ClusterTest {
     // Snapshots end in an index of at least two digits, which distinguishes them from their checksum files.
 
     // Expected result of each kind of corruption at startup. A node keeps copies of its vote and configuration, because
-    // a failed write in Ratis leaves an empty file.
+    // a failed write in Ratis leaves an empty file, or the beginning of a vote.
     private static final String AFTER_A_CLEAN_STOP = """
         file                          TRUNCATED  FLIPPED   ZEROED    EMPTIED   DELETED
         identity                      refuses    refuses   -         refuses   refuses
-        current/raft-meta             refuses    -         -         recovers  refuses
+        current/raft-meta             recovers   -         -         recovers  refuses
         current/raft-meta.conf        refuses    refuses   -         recovers  refuses
         current/log_inprogress_*      refuses    refuses   refuses   refuses   refuses
         current/log_*-*               refuses    refuses   -         refuses   refuses

@@ -14,6 +14,8 @@ import org.apache.ratis.proto.RaftProtos.RequestVoteRequestProto;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.shared.os.CorruptFileException;
 import org.pgraft.shared.os.DirectorySync;
 
@@ -83,7 +85,7 @@ class DurableVotesTest {
         votes.watch(directory);
         Files.write(file, new byte[0]);
 
-        LastGoodCopy.restoreIfEmpty(file, DirectorySync.FSYNC);
+        VoteFile.restoreIfIncomplete(directory, DirectorySync.FSYNC);
         assertEquals(new VoteFile(file, 0, ""), VoteFile.read(directory));
     }
 
@@ -101,8 +103,32 @@ class DurableVotesTest {
         requestVote();
         assertEquals(List.of("error"), events);
 
-        LastGoodCopy.restoreIfEmpty(file, DirectorySync.FSYNC);
+        VoteFile.restoreIfIncomplete(directory, DirectorySync.FSYNC);
         assertEquals(new VoteFile(file, 3, "2"), VoteFile.read(directory));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"#", "#\n", "#\n#date\n", "#\n#date\nvotedFor=1", "#\n#date\nterm=4\n"})
+    void when_ratis_has_written_a_part_of_the_file_then_the_last_vote_is_restored(String part, @TempDir Path directory)
+            throws IOException {
+        final Path file = Files.writeString(VoteFile.in(directory), "term=3\nvotedFor=2\n");
+        votes.watch(directory);
+        replace(file, part);
+
+        VoteFile.restoreIfIncomplete(directory, DirectorySync.FSYNC);
+        assertEquals(new VoteFile(file, 3, "2"), VoteFile.read(directory));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"#\n#date\nvotedFor=\nterm=4\n", "#\n#date\nvotedFor=1\nterm=4", "#\nvotedFor=1\ntxrm=4\n"})
+    void when_the_file_is_complete_or_corrupted_then_it_stays(String content, @TempDir Path directory)
+            throws IOException {
+        final Path file = Files.writeString(VoteFile.in(directory), "term=3\nvotedFor=2\n");
+        votes.watch(directory);
+        replace(file, content);
+
+        VoteFile.restoreIfIncomplete(directory, DirectorySync.FSYNC);
+        assertEquals(content, Files.readString(file));
     }
 
     @Test
