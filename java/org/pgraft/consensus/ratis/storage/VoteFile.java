@@ -19,7 +19,7 @@ import org.pgraft.shared.os.DirectorySync;
 public record VoteFile(Path file, long term, String votedFor) {
     private static final String NAME = "raft-meta";
 
-    /** A complete file has two comments, the term and the vote. This is a beginning that lacks one of the two. */
+    /** A file that ends too early. A complete one has four lines: two comments, the vote and the term. */
     private static final Pattern INCOMPLETE = Pattern.compile("(#.*\n){0,2}(#.*|(term|votedFor)=\\d*\n?)?");
 
     /** Path of the file. */
