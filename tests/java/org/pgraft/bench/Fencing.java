@@ -162,6 +162,7 @@ final class Fencing {
         /** Without checkpoints on the standbys, they would create WAL files while commits wait. */
         void prepare() throws Exception {
             cluster.awaitStreaming();
+            cluster.awaitReplay();
             TestCluster.inParallel(cluster.nodes(), node -> node.rows("CHECKPOINT"));
         }
 

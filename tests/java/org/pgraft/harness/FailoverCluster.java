@@ -348,7 +348,10 @@ public class FailoverCluster {
         });
     }
 
-    /** Waits until all other servers stream from the primary and count for commits. */
+    /**
+     * Waits until all other servers stream from the primary and count for commits. A standby that has just started can
+     * still refuse readers; {@link #awaitReplay} waits for that, too.
+     */
     public void awaitStreaming() throws InterruptedException {
         awaitStreaming(0);
     }

@@ -206,6 +206,7 @@ final class FencingTest extends ClusterTest {
 
         fenced.signal(worker, "CONT");
         cluster.awaitStreaming();
+        cluster.awaitReplay();
         assertSkipped(primary, fenced, "standby", "read-only");
         primary.rows("SELECT pgraft_failover_pause()");
     }

@@ -123,6 +123,7 @@ final class ServiceManagerTest extends ClusterTest {
         assertNotEquals(server, cluster.primary());
         startService(server);
         cluster.awaitStreaming();
+        cluster.awaitReplay();
         assertTrue(server.truth("SELECT pg_is_in_recovery()"));
         // also ends the service manager
         cluster.stop(server, "fast");

@@ -118,6 +118,7 @@ final class UpgradeResultTest extends UpgradeFixture {
         TestNode standby = cluster.standbys().get(0);
         tool.text("reinit", standby.name());
         cluster.awaitStreaming();
+        cluster.awaitReplay();
         assertContains(Tool.through(standby).run("doctor").text(), "by_trigram", "by_word");
         try (Session places = cluster.primary().connectTo("places")) {
             String hint = Tool.jq(

@@ -33,6 +33,11 @@ final class DelayedStandbyTest extends ClusterTest {
                 state::equals);
     }
 
+    /** The items that a standby shows as soon as it admits readers. */
+    private static String firstRead(TestNode node) throws InterruptedException {
+        return Await.value(node + " admits readers", () -> node.text(ITEMS), items -> true);
+    }
+
     private static void setDelay(TestNode node, String delay) throws InterruptedException {
         node.set("recovery_min_apply_delay", delay);
         node.reload();
@@ -88,7 +93,7 @@ final class DelayedStandbyTest extends ClusterTest {
         successor.rows("INSERT INTO item VALUES (4)");
         Await.until(delayed + " removes the commit", () -> delayed.logged("removed WAL of timeline") > 0);
         awaitState(cluster, delayed, "delayed");
-        assertEquals("1", delayed.text(ITEMS));
+        assertEquals("1", firstRead(delayed));
 
         setDelay(delayed, "0");
         Await.value(delayed + " follows the new primary", () -> delayed.text(ITEMS), "1 2 4"::equals);
@@ -129,7 +134,7 @@ final class DelayedStandbyTest extends ClusterTest {
         cluster.stop(delayed, "fast");
         cluster.start(delayed);
         awaitState(cluster, delayed, "delayed");
-        assertEquals("1", delayed.text(ITEMS));
+        assertEquals("1", firstRead(delayed));
         setDelay(delayed, "0");
         Await.value(delayed + " follows the new primary", () -> delayed.text(ITEMS), "1 2 3 4"::equals);
         assertEquals(0, delayed.logged("removed WAL of timeline") + delayed.logged("pg_rewind"));
@@ -162,7 +167,7 @@ final class DelayedStandbyTest extends ClusterTest {
         assertEquals(primary, cluster.primary());
         primary.rows("CREATE EXTENSION pgraft");
         awaitState(cluster, delayed, "delayed");
-        assertEquals("1", delayed.text(ITEMS));
+        assertEquals("1", firstRead(delayed));
         setDelay(delayed, "0");
         Await.value(delayed + " follows the primary", () -> delayed.text(ITEMS), "1 2"::equals);
         awaitState(cluster, delayed, "streaming");

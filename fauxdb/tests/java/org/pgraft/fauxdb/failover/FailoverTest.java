@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.MongoException;
 import com.mongodb.MongoNotPrimaryException;
 import com.mongodb.MongoWriteConcernException;
 import com.mongodb.ReadPreference;
@@ -138,6 +139,15 @@ final class FailoverTest {
         }
     }
 
+    /** False while the standby of the instance has just started, and refuses logins. */
+    private static boolean isSecondary(MongoClient direct) {
+        try {
+            return direct.getDatabase("admin").runCommand(new Document("hello", 1)).getBoolean("secondary", false);
+        } catch (MongoException refused) {
+            return false;
+        }
+    }
+
     @Test
     void when_a_client_prefers_secondaries_then_a_standby_serves_its_reads_and_streams_and_refuses_writes() {
         try (MongoClient client = MongoClients.create(cluster.uri())) {
@@ -155,6 +165,7 @@ final class FailoverTest {
             });
 
             try (MongoClient direct = MongoClients.create(cluster.directUri(cluster.standby()))) {
+                Programs.await("this instance is a secondary, too", () -> isSecondary(direct));
                 assertEquals(
                         "NotWritablePrimary",
                         assertThrows(
