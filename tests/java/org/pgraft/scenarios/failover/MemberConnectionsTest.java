@@ -58,7 +58,9 @@ final class MemberConnectionsTest extends MachinesFixture {
         assertEquals("n1", voters(n1));
 
         n3.host().heal();
-        assertContains(pgraft(n3, join(n3, n1, token)), "n3 has a vote");
+        // The leader can give the votes before the command begins, which then does not announce them.
+        pgraft(n3, join(n3, n1, token));
+        assertEquals("n1 n2 n3", voters(n1));
         assertFailoverWorks();
     }
 
