@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.util.List;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -26,21 +27,29 @@ final class PackageUpgradeTest extends PackageFixture {
     private static final String OLD = "/srv/old.deb";
     private static final String NEW = "/srv/new.deb";
     private static final String EXTENSION = "SELECT extversion FROM pg_extension WHERE extname = 'pgraft'";
+    private static final String READY_STANDBYS =
+            "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming' AND synchronous";
 
     private List<GenericContainer<?>> machines;
     private GenericContainer<?> first;
 
-    @Test
-    void when_pgraft_is_upgraded_and_goes_back_and_is_upgraded_again_then_clients_get_no_error() throws Exception {
+    /** The address of a pooler that keeps the old packages. */
+    private String pooler;
+
+    @BeforeEach
+    void start() throws Exception {
         Network network = network();
         createMachines(network);
-        // This machine keeps the old packages.
-        GenericContainer<?> pooler = machine(network, "pooler");
-        root(pooler, "umask 077 && echo " + root(machines.get(1), "cat /root/token") + " >/root/token");
-        connectApplication(first, pooler, "--listen '*'");
+        GenericContainer<?> machine = machine(network, "pooler");
+        root(machine, "umask 077 && echo " + root(machines.get(1), "cat /root/token") + " >/root/token");
+        connectApplication(first, machine, "--listen '*'");
         execute(first, "postgres", "psql", "-Xd", "app", "-c", "CREATE EXTENSION pgraft");
+        pooler = address(machine, network);
+    }
 
-        TableLoad clients = TableLoad.through(() -> connect(address(pooler, network)), 2, 20, load -> {
+    @Test
+    void when_pgraft_is_upgraded_and_goes_back_and_is_upgraded_again_then_clients_get_no_error() throws Exception {
+        TableLoad clients = TableLoad.through(() -> connect(pooler), 2, 20, load -> {
             install(NEW, machines.subList(0, 1));
             assertVersions("1.0", "1.1", "1.0", "1.0");
             assertTrue(root(first, "pgraft status").contains("pgraft 1.0 runs on n2, n3"));
@@ -71,6 +80,61 @@ final class PackageUpgradeTest extends PackageFixture {
         Await.until("there are no problems", () -> root(first, "pgraft doctor").contains("no problems found"));
 
         assertNoWayBack(standby());
+    }
+
+    @Test
+    void when_primaries_of_both_versions_crash_or_freeze_during_the_upgrade_then_no_commit_is_lost() throws Exception {
+        TableLoad clients = TableLoad.through(() -> connect(pooler), 2, 20, load -> {
+            install(NEW, machines.subList(0, 1));
+            assertVersions("1.0", "1.1", "1.0", "1.0");
+            crashAsPrimary(first, load);
+            freezeAsPrimary(machines.get(2), load);
+
+            install(NEW, machines.subList(1, 2));
+            assertVersions("1.0", "1.1", "1.1", "1.0");
+            freezeAsPrimary(first, load);
+            crashAsPrimary(machines.get(2), load);
+
+            install(NEW, machines.subList(2, 3));
+            confirmOnStandby();
+            load.awaitMore(20);
+        });
+        clients.assertKept();
+    }
+
+    private void crashAsPrimary(GenericContainer<?> machine, TableLoad load) throws Exception {
+        makePrimary(machine);
+        docker("kill", machine);
+        load.awaitMore(20);
+        docker("start", machine);
+        root(machine, "pg_ctlcluster 17 main start");
+        awaitStandbys(machine);
+    }
+
+    private void freezeAsPrimary(GenericContainer<?> machine, TableLoad load) throws Exception {
+        makePrimary(machine);
+        docker("pause", machine);
+        try {
+            load.awaitMore(20);
+        } finally {
+            docker("unpause", machine);
+        }
+        awaitStandbys(machine);
+    }
+
+    /** Returns when each standby can take over from this machine. */
+    private static void makePrimary(GenericContainer<?> machine) throws Exception {
+        Await.until("the machine has the primary", () -> {
+            if (sql(machine, "SELECT pg_is_in_recovery()").equals("t")) {
+                root(machine, "pgraft switchover $(uname -n)");
+                return false;
+            }
+            return sql(machine, READY_STANDBYS).equals("2");
+        });
+    }
+
+    private static void docker(String command, GenericContainer<?> machine) {
+        Command.run(List.of("docker", command, machine.getContainerId())).orFail("docker " + command);
     }
 
     private void createMachines(Network network) throws Exception {
