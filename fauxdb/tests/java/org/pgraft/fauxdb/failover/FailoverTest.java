@@ -142,7 +142,9 @@ final class FailoverTest {
     /** False while the standby of the instance has just started, and refuses logins. */
     private static boolean isSecondary(MongoClient direct) {
         try {
-            return direct.getDatabase("admin").runCommand(new Document("hello", 1)).getBoolean("secondary", false);
+            return direct.getDatabase("admin")
+                    .runCommand(new Document("hello", 1))
+                    .getBoolean("secondary", false);
         } catch (MongoException refused) {
             return false;
         }
