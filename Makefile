@@ -269,7 +269,8 @@ deb: | $(if $(PG_CONFIG),require-server) ## build the Debian packages in target/
 	@scripts/build_deb
 
 dist: sbom ## create the source archive for PGXN from the last commit
-	git archive --format=zip --prefix=pgraft-$(VERSION)/ --add-file=$(TARGET)/bom.json \
+	sed 's/@VERSION@/$(VERSION)/; s/@EXTENSION@/$(basename $(VERSION))/' packaging/release/META.json >target/META.json
+	git archive --format=zip --prefix=pgraft-$(VERSION)/ --add-file=$(TARGET)/bom.json --add-file=target/META.json \
 		-o target/pgraft-$(VERSION).zip HEAD
 
 release: ## build all files of a release in target/release (PG="17 18")

@@ -52,7 +52,7 @@ final class IndependenceTest {
         for (String part : List.of(
                 "pom.xml",
                 "pgraft.control",
-                "META.json",
+                "packaging/release/META.json",
                 "java",
                 "native",
                 "sql",

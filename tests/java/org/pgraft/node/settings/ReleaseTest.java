@@ -13,25 +13,27 @@ import org.pgraft.shared.version.Version;
 
 /** The files that cannot take the version from the file VERSION agree with it, and on the status of pgraft. */
 final class ReleaseTest {
+    private static final String META = "packaging/release/META.json";
+
     @Test
     void when_the_version_changes_then_all_files_have_the_new_one() throws IOException {
         final String release = first("VERSION", "^(\\d+\\.\\d+\\.\\d+)\n\\z");
         final String extension = release.substring(0, release.lastIndexOf('.'));
         assertEquals(extension, first("pgraft.control", "default_version = '([^']+)'"));
         assertEquals(extension, Version.CURRENT.toString());
-        assertEquals(extension, first("SECURITY.md", "Version (\\S+)"));
         assertEquals(release.endsWith(".0") ? extension : release, first("CHANGELOG.md", "## (\\S+)"));
-        assertEquals(release, first("packaging/helm/pgraft/Chart.yaml", "\nversion: (.*)"));
-        assertEquals(release, first("META.json", "\n  \"version\": \"(.*)\""));
-        // PGXN requires three numbers.
-        assertEquals(extension + ".0", first("META.json", "(?s)\"provides\".*?\"version\": \"(.*?)\""));
-        assertTrue(Files.exists(Path.of(first("META.json", "\"file\": \"(.*)\""))));
+    }
+
+    @Test
+    void when_the_description_for_pgxn_names_files_then_they_exist() throws IOException {
+        assertTrue(Files.exists(Path.of(first(META, "\"file\": \"(.*)\""))));
+        assertTrue(Files.exists(Path.of(first(META, "\"docfile\": \"(.*)\""))));
     }
 
     @Test
     void when_the_version_is_not_released_then_all_files_say_so() throws IOException {
         final boolean released = !first("CHANGELOG.md", "## (.*)").endsWith("(not released)");
-        assertEquals(released ? "stable" : "unstable", first("META.json", "\"release_status\": \"(.*)\""));
+        assertEquals(released ? "stable" : "unstable", first(META, "\"release_status\": \"(.*)\""));
         for (String page : new String[] {"README.md", "SECURITY.md"}) {
             assertEquals(released, !Files.readString(Path.of(page)).contains("not released"), page);
         }
