@@ -51,6 +51,9 @@ public final class RestoreWatch {
     /** Whether {@link #known} contains the position up to which the server must catch up. */
     private boolean catchingUp;
 
+    /** The epoch of the last promotion that this engine has prepared; 0 for none. */
+    private long preparedEpoch;
+
     private boolean warned;
 
     /**
@@ -75,9 +78,7 @@ public final class RestoreWatch {
             backup = Files.exists(label) ? Backup.YES : Backup.NO;
         }
         final ServerReport checked = known.check(own, state, rules);
-        // Standbys can report the new timeline before this server reports the end of its promotion.
-        final boolean promoting = own.promoting() != 0 && own.promoting() == state.epoch();
-        if (checked.outdated() && own.promotable() && !promoting && !catchingUp && !warned) {
+        if (!catchingUp && !warned && hasLostWal(own, state)) {
             warned = true;
             final WalEnd required = known.required(own.node(), state);
             LOG.warn(
@@ -90,6 +91,16 @@ public final class RestoreWatch {
                     required.epoch());
         }
         return isFromBackup() && own.role() == Role.STANDBY && state.epoch() != 0 ? own.asOutdated() : checked;
+    }
+
+    /**
+     * Whether the server has less WAL than it had. Standbys can report the new timeline before this server reports its
+     * promotion; on a busy machine, even before it reports the beginning.
+     */
+    boolean hasLostWal(ServerReport own, FailoverState state) {
+        final boolean promoting =
+                state.epoch() != 0 && (own.promoting() == state.epoch() || preparedEpoch == state.epoch());
+        return own.promotable() && !promoting && known.check(own, state, rules).outdated();
     }
 
     /**
@@ -131,7 +142,8 @@ public final class RestoreWatch {
      * Called before a promotion, which must wait until this returns true. Otherwise the primary would be outdated after
      * a crash.
      */
-    boolean preparePromotion() {
+    boolean preparePromotion(long epoch) {
+        preparedEpoch = epoch;
         forgetBackup();
         return backup == Backup.NO;
     }

@@ -218,7 +218,7 @@ final class ServerControl {
             }
             // Otherwise a later start would replace the data of the primary.
             case PROMOTE ->
-                server.maintenance().isConfigured() && rebuild.cancel() && restores.preparePromotion()
+                server.maintenance().isConfigured() && rebuild.cancel() && restores.preparePromotion(state.epoch())
                         ? Action.PROMOTE
                         : Action.NONE;
             case DEMOTE -> {

@@ -55,6 +55,10 @@ public final class ThreeServers {
         state = state.openElection(Reason.LOST, 0);
     }
 
+    public void grant(int node) {
+        state = state.grant(reports.get(node), 0);
+    }
+
     public void shutDownPrimary() {
         decision = new PrimaryDecision(new Rules(), false);
         state = state.withStopped();
