@@ -39,6 +39,7 @@ final class MemoryPressureTest extends ClusterTest {
             """;
 
     @Test
+    @Tag("alone") // another test would use the same disk, and delay the return of the code
     void when_queries_displace_the_code_of_the_worker_then_there_is_no_election_and_no_session_ends() throws Exception {
         Optional<String> obstacle = MemoryLimit.obstacle().or(CloudDisk::obstacle);
         assumeTrue(obstacle.isEmpty(), obstacle::orElseThrow);
