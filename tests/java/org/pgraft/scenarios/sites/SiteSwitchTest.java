@@ -141,7 +141,7 @@ final class SiteSwitchTest extends SitesFixture {
     @ParameterizedTest
     @ValueSource(ints = {3, 1})
     @Tag("long")
-    @Tag("alone") // six servers, whose leases expire if another test takes the CPU
+    @Tag("alone") // six servers
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     @SuppressWarnings("SystemOut") // the pauses are a measurement
     void when_distant_sites_switch_ten_times_then_the_clients_of_a_pooler_get_no_error(int atB) throws Exception {
