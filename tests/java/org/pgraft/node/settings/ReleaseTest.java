@@ -25,6 +25,14 @@ final class ReleaseTest {
     }
 
     @Test
+    void when_a_release_fills_in_the_version_then_the_files_have_a_place_for_it() throws IOException {
+        assertEquals("0.0.0", first("packaging/helm/pgraft/Chart.yaml", "\nversion: (.*)"));
+        assertEquals("@VERSION@", first(META, "\n  \"version\": \"(.*)\""));
+        // PGXN requires three numbers.
+        assertEquals("@EXTENSION@.0", first(META, "(?s)\"provides\".*?\"version\": \"(.*?)\""));
+    }
+
+    @Test
     void when_the_description_for_pgxn_names_files_then_they_exist() throws IOException {
         assertTrue(Files.exists(Path.of(first(META, "\"file\": \"(.*)\""))));
         assertTrue(Files.exists(Path.of(first(META, "\"docfile\": \"(.*)\""))));
