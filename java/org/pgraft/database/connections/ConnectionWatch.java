@@ -36,8 +36,7 @@ public final class ConnectionWatch implements AutoCloseable {
     private final int self;
     private final Supplier<CompletableFuture<ByteBuffer>> servers;
     private final IntPredicate isLearner;
-    private final ConnectionProbe probe;
-    private final Map<Integer, MemberConnection> connections = new TreeMap<>();
+    private final MemberConnections connections;
 
     /** Has a thread for each test in progress, and none between the tests. */
     private final ExecutorService threads = new ThreadPoolExecutor(
@@ -60,7 +59,7 @@ public final class ConnectionWatch implements AutoCloseable {
         this.self = self;
         this.servers = servers;
         this.isLearner = isLearner;
-        this.probe = probe;
+        this.connections = new MemberConnections(probe, this::start);
     }
 
     /** Sets what to call, on any thread, when the next round has work. */
@@ -77,7 +76,7 @@ public final class ConnectionWatch implements AutoCloseable {
         if (!others.isDone()) {
             return;
         }
-        test(others.join(), nowNanos);
+        connections.round(others.join(), nowNanos);
         final boolean otherStates = !states.equals(seen.states());
         if (settled && (otherStates || nowNanos >= dueNanos)) {
             states = seen.states();
@@ -96,19 +95,6 @@ public final class ConnectionWatch implements AutoCloseable {
         }
     }
 
-    private void test(List<OtherMember> members, long nowNanos) {
-        for (int node : List.copyOf(connections.keySet())) {
-            if (members.stream().noneMatch(member -> member.node() == node)) {
-                connections.remove(node).cancel();
-            }
-        }
-        for (OtherMember member : members) {
-            connections
-                    .computeIfAbsent(member.node(), node -> new MemberConnection(probe, this::start))
-                    .round(member, nowNanos);
-        }
-    }
-
     private void start(Runnable test) {
         threads.execute(() -> {
             test.run();
@@ -118,8 +104,7 @@ public final class ConnectionWatch implements AutoCloseable {
 
     /** One warning for each member to which this one cannot connect. */
     public List<Obstacle> warnings() {
-        return connections.values().stream()
-                .flatMap(connection -> connection.found().stream())
+        return connections.found().values().stream()
                 .filter(obstacle -> !obstacle.isNone())
                 .toList();
     }
@@ -134,8 +119,7 @@ public final class ConnectionWatch implements AutoCloseable {
     /** Whether the connections to each member work, in the order of the node ids. Untested ones are absent. */
     public Map<Integer, Boolean> results() {
         final Map<Integer, Boolean> results = new TreeMap<>();
-        connections.forEach(
-                (node, connection) -> connection.found().ifPresent(obstacle -> results.put(node, obstacle.isNone())));
+        connections.found().forEach((node, obstacle) -> results.put(node, obstacle.isNone()));
         return results;
     }
 

@@ -41,23 +41,38 @@ final class MemberConnection {
         this.executor = executor;
     }
 
-    /** Takes the result of the last test, and starts the next one if it is due. */
-    void round(OtherMember member, long nowNanos) {
-        if (running != null && (running.isDone() || nowNanos - startedNanos > TIMEOUT_NANOS)) {
+    /** Records the result if the test has ended, or has taken too long. */
+    void takeResult(long nowNanos) {
+        if (isRunning() && (running.isDone() || nowNanos - startedNanos > TIMEOUT_NANOS)) {
             record(finish(), nowNanos);
             running = null;
         }
-        final boolean changed = !member.equals(tested);
-        if (running == null && (changed || nowNanos >= dueNanos)) {
-            final boolean logIn = changed || failed || nowNanos >= loginDueNanos;
-            if (logIn) {
-                loginDueNanos = nowNanos + LOGIN_INTERVAL_NANOS;
-            }
-            tested = member;
-            startedNanos = nowNanos;
-            running = new FutureTask<>(() -> probe.test(member, logIn));
-            executor.execute(running);
+    }
+
+    /** Whether a test has started, and its result was not taken yet. */
+    boolean isRunning() {
+        return running != null;
+    }
+
+    /** When the last test has started; 0 before the first one. */
+    long startedNanos() {
+        return startedNanos;
+    }
+
+    boolean isDue(OtherMember member, long nowNanos) {
+        return !isRunning() && (!member.equals(tested) || nowNanos >= dueNanos);
+    }
+
+    /** Starts a test that {@link #isDue is due}. */
+    void start(OtherMember member, long nowNanos) {
+        final boolean logIn = !member.equals(tested) || failed || nowNanos >= loginDueNanos;
+        if (logIn) {
+            loginDueNanos = nowNanos + LOGIN_INTERVAL_NANOS;
         }
+        tested = member;
+        startedNanos = nowNanos;
+        running = new FutureTask<>(() -> probe.test(member, logIn));
+        executor.execute(running);
     }
 
     private Result finish() {

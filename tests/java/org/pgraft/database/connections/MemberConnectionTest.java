@@ -25,7 +25,7 @@ final class MemberConnectionTest {
 
     private OtherMember member = new OtherMember(2, "n2", Optional.empty(), "first");
     private Result next = Result.WORKS;
-    private MemberConnection connection = new MemberConnection(this::probe, Runnable::run);
+    private MemberConnections connections = new MemberConnections(this::probe, Runnable::run);
     private long seconds;
 
     @Test
@@ -43,13 +43,13 @@ final class MemberConnectionTest {
     void when_a_port_is_closed_then_the_second_failure_counts_until_it_is_open() {
         next = new Result(FAILURE, false);
         pass(2);
-        assertEquals(Optional.empty(), connection.found());
+        assertEquals(Map.of(), connections.found());
         pass(6);
-        assertEquals(Optional.of(FAILURE), connection.found());
+        assertEquals(Map.of(2, FAILURE), connections.found());
 
         next = Result.WORKS;
         pass(6);
-        assertEquals(Optional.of(Obstacle.NONE), connection.found());
+        assertEquals(Map.of(2, Obstacle.NONE), connections.found());
     }
 
     @Test
@@ -62,11 +62,11 @@ final class MemberConnectionTest {
     @Test
     void when_the_tests_hang_then_they_are_ended_and_reported() {
         List<Future<?>> started = new ArrayList<>();
-        connection = new MemberConnection(this::probe, test -> started.add((Future<?>) test));
+        connections = new MemberConnections(this::probe, test -> started.add((Future<?>) test));
         pass(150);
         assertEquals(
                 List.of(true, true), started.stream().map(Future::isCancelled).toList());
-        assertTrue(connection.found().orElseThrow().cause().contains("did not end in time"));
+        assertTrue(connections.found().get(2).cause().contains("did not end in time"));
     }
 
     @Test
@@ -114,7 +114,7 @@ final class MemberConnectionTest {
 
     private void pass(int duration) {
         for (int i = 0; i < duration; i++) {
-            connection.round(member, TimeUnit.SECONDS.toNanos(seconds++));
+            connections.round(List.of(member), TimeUnit.SECONDS.toNanos(seconds++));
         }
     }
 }
