@@ -178,6 +178,14 @@ public class FailoverCluster {
         return cluster.others(primary());
     }
 
+    /**
+     * Waits until a server admits clients as the primary, and returns a session of it. On a busy machine, a primary can
+     * lose its lease for a moment without any fault. Such a refusal is printed.
+     */
+    public Session awaitSession() throws InterruptedException {
+        return Await.accepted("the primary admits a client", this::connect);
+    }
+
     /** Connects to the primary with the addresses of all servers, as applications do. Fails if there is none. */
     public Session connect() throws SQLException {
         return connect(10);

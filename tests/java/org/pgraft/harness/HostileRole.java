@@ -104,7 +104,7 @@ public final class HostileRole {
     /** Creates the role, and lets it prepare the database {@code postgres}, unless this was done before. */
     public static HostileRole in(FailoverCluster cluster) throws Exception {
         HostileRole role = new HostileRole(cluster);
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             if (session.rows("SELECT FROM pg_roles WHERE rolname = ?", NAME).isEmpty()) {
                 session.run("CREATE ROLE " + NAME + " LOGIN CREATEDB");
                 role.takeOver("postgres");

@@ -56,7 +56,7 @@ public final class TestPooler implements AutoCloseable {
 
     /** As above, but does not change the access rules. */
     public static TestPooler withoutAccess(FailoverCluster cluster) throws Exception {
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("DROP SCHEMA IF EXISTS app CASCADE");
             session.run("DROP ROLE IF EXISTS app");
             session.run("CREATE ROLE app LOGIN PASSWORD '" + PASSWORD + "'");

@@ -72,7 +72,7 @@ final class AdoptionTest extends ClusterTest {
 
         assertEquals(primary, cluster.primary());
         load.assertKept();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE EXTENSION pgraft");
         }
         cluster.assertSameData();

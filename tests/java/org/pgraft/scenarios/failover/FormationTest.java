@@ -75,7 +75,7 @@ final class FormationTest extends ClusterTest {
                                 + " at "));
         last.startServer();
         cluster.awaitStreaming();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE EXTENSION pgraft; CREATE TABLE t AS SELECT generate_series(1, 100) i");
         }
         cluster.assertSameData();

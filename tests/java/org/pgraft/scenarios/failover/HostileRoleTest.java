@@ -167,7 +167,7 @@ final class HostileRoleTest extends ClusterTest {
 
     @Test
     void when_members_connect_to_each_other_then_they_work_and_hide_their_password() throws Exception {
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             // PostgreSQL does not require the attribute REPLICATION of a superuser.
             session.run("CREATE ROLE copier LOGIN SUPERUSER NOREPLICATION PASSWORD '" + PASSWORD + "'");
             session.run("CREATE TABLE item (number int)");

@@ -39,7 +39,7 @@ final class LogicalReplicationTest extends ClusterTest {
                 .strip();
         assumeTrue(Integer.parseInt(version) >= versionMin, "needs PostgreSQL " + versionMin);
         cluster.form();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE TABLE load (number int PRIMARY KEY)");
             session.run("CREATE PUBLICATION orders FOR TABLE load");
         }

@@ -29,7 +29,7 @@ final class PromotionTest extends ClusterTest {
     @Tag("long")
     void when_all_promotions_take_long_then_another_server_takes_over_with_more_time() throws Exception {
         FailoverCluster cluster = clusterWithSlowPromotions();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE TABLE item AS SELECT generate_series(1, 1000) AS number");
         }
         TestNode failed = cluster.primary();

@@ -84,7 +84,7 @@ final class ServiceManagerTest extends ClusterTest {
         }
         cluster.startAll();
         cluster.awaitStreaming();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE EXTENSION pgraft");
         }
 

@@ -54,7 +54,7 @@ final class ArchiveTest extends ClusterTest {
     /** Completes some WAL files, and returns their names. */
     private static List<String> completeFiles(FailoverCluster cluster, int count) throws Exception {
         List<String> names = new ArrayList<>();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             for (int i = 0; i < count; i++) {
                 session.run("SELECT pg_logical_emit_message(true, 'test', 'a record')");
                 names.add(session.text("SELECT pg_walfile_name(pg_switch_wal())"));

@@ -135,7 +135,7 @@ final class FailedRecoveryTest extends ClusterTest {
         broken.write(broken.data() + "/backup_label", "damaged");
         broken.signal(startup, "KILL");
         awaitFailure(cluster, broken, "invalid data in file \"backup_label\"");
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("SELECT pgraft_reinit(?)", broken.name());
         }
         cluster.assertSameData();

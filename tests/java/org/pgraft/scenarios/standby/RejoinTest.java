@@ -36,7 +36,7 @@ final class RejoinTest extends ClusterTest {
             Map.of("pgraft.standby_timeout", "5s", "full_page_writes", "off", "max_prepared_transactions", "2")));
 
     private static void createItems(FailoverCluster cluster) throws Exception {
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE TABLE item AS SELECT generate_series(1, 1000) number");
         }
         cluster.awaitReplay();
@@ -67,7 +67,7 @@ final class RejoinTest extends ClusterTest {
                     .orFail("sed");
             node.reload();
         }
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("CREATE ROLE replicator LOGIN REPLICATION PASSWORD 'secret' IN ROLE pg_read_all_stats,"
                     + " pg_checkpoint");
             session.run("""
@@ -113,7 +113,7 @@ final class RejoinTest extends ClusterTest {
 
     private static void assertRejoined(FailoverCluster cluster) throws Exception {
         cluster.assertSameData();
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             assertEquals("1000", session.text("SELECT count(*) FROM item"));
         }
     }
@@ -232,7 +232,7 @@ final class RejoinTest extends ClusterTest {
                 "an assertion of PostgreSQL itself fails");
         createItems(cluster);
         TestNode old = killWithOwnCommit(cluster);
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             session.run("BEGIN; INSERT INTO item VALUES (0); PREPARE TRANSACTION 'order'");
             session.run("CHECKPOINT");
         }

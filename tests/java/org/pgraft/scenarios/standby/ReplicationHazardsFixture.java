@@ -36,7 +36,7 @@ abstract class ReplicationHazardsFixture extends ClusterTest {
             "5s"));
 
     static void run(FailoverCluster cluster, String... statements) throws Exception {
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             for (String statement : statements) {
                 session.run(statement);
             }

@@ -149,7 +149,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         cluster.start(changed);
         cluster.awaitStreaming();
         cluster.makePrimary(changed);
-        try (Session open = cluster.connect()) {
+        try (Session open = cluster.awaitSession()) {
             for (TestNode node : cluster.nodes()) {
                 Await.until(
                         node + " has the higher limit",

@@ -92,7 +92,7 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     private long orders() throws Exception {
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             return session.number("SELECT count(*) FROM orders");
         }
     }

@@ -64,7 +64,7 @@ final class MemberRolesTest extends ClusterTest {
     void when_a_server_has_priority_0_then_it_follows_but_never_takes_over() throws Exception {
         FailoverCluster cluster = started("pgraft.failover_priority", "0");
         TestNode excluded = last(cluster);
-        try (Session session = cluster.connect()) {
+        try (Session session = cluster.awaitSession()) {
             String refused = session.failure("SELECT pgraft_switchover(?)", excluded.name())
                     .getMessage();
             assertTrue(refused.contains("has pgraft.failover_priority 0"), refused);

@@ -27,7 +27,7 @@ final class PoolerSetupTest extends ClusterTest {
     @Test
     void when_roles_and_databases_change_then_the_pooler_needs_no_change(FailoverCluster cluster) throws Exception {
         try (TestPooler pooler = TestPooler.started(cluster);
-                Session admin = cluster.connect()) {
+                Session admin = cluster.awaitSession()) {
             admin.run("CREATE ROLE later LOGIN PASSWORD 'first'");
             pooler.connect("later", "first", "postgres").close();
             admin.run("ALTER ROLE later PASSWORD 'second'");
@@ -56,7 +56,7 @@ final class PoolerSetupTest extends ClusterTest {
     @Tag("long")
     void when_there_are_locks_defaults_and_old_dumps_then_the_pooler_works(FailoverCluster cluster) throws Exception {
         try (TestPooler pooler = TestPooler.prepared(cluster);
-                Session admin = cluster.connect()) {
+                Session admin = cluster.awaitSession()) {
             admin.run("BEGIN; SET LOCAL role = app; GRANT CONNECT ON DATABASE postgres TO app");
             assertTrue(pooler.setUp().orFail("setup").text().contains("an open transaction"));
             admin.run("ROLLBACK");
