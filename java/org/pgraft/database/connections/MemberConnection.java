@@ -54,6 +54,11 @@ final class MemberConnection {
         return running != null;
     }
 
+    /** Whether the last finished test has failed. */
+    boolean hasFailed() {
+        return failed;
+    }
+
     /** When the last test has started; 0 before the first one. */
     long startedNanos() {
         return startedNanos;

@@ -1,5 +1,6 @@
 package org.pgraft.database.connections;
 
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -35,14 +36,33 @@ final class MemberConnections {
                 connections.remove(node).cancel();
             }
         }
-        members.forEach(member -> to(member).takeResult(nowNanos));
-        if (connections.values().stream()
-                .noneMatch(connection -> connection.isRunning() && nowNanos - connection.startedNanos() < TURN_NANOS)) {
-            members.stream()
-                    .filter(member -> to(member).isDue(member, nowNanos))
-                    .min(Comparator.comparingLong(member -> to(member).startedNanos()))
-                    .ifPresent(member -> to(member).start(member, nowNanos));
+        final List<OtherMember> waiting = new ArrayList<>();
+        for (OtherMember member : members) {
+            final MemberConnection connection = to(member);
+            connection.takeResult(nowNanos);
+            if (!connection.isDue(member, nowNanos)) {
+                continue;
+            }
+            if (connection.hasFailed()) {
+                // Failures are rare, and operators wait for the effect of their corrections.
+                connection.start(member, nowNanos);
+            } else {
+                waiting.add(member);
+            }
         }
+        if (connections.values().stream().noneMatch(connection -> hasTurn(connection, nowNanos))) {
+            waiting.stream().min(order()).ifPresent(member -> to(member).start(member, nowNanos));
+        }
+    }
+
+    private static boolean hasTurn(MemberConnection connection, long nowNanos) {
+        return connection.isRunning() && !connection.hasFailed() && nowNanos - connection.startedNanos() < TURN_NANOS;
+    }
+
+    /** Among untested members, the highest id is first, because a new member needs the result for its vote. */
+    private Comparator<OtherMember> order() {
+        return Comparator.<OtherMember>comparingLong(member -> to(member).startedNanos())
+                .thenComparing(OtherMember::node, Comparator.reverseOrder());
     }
 
     private MemberConnection to(OtherMember member) {

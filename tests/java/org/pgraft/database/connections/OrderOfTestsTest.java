@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.connections.ConnectionProbe.Result;
 
 /** In which order the first of six members tests its connections to the others. */
@@ -18,6 +19,7 @@ final class OrderOfTestsTest {
     private final Queue<Runnable> running = new ArrayDeque<>();
     private final List<Integer> tested = new ArrayList<>();
     private final MemberConnections connections = new MemberConnections(this::probe, running::add);
+    private Result result = Result.WORKS;
     private long seconds = 100;
 
     @Test
@@ -30,7 +32,7 @@ final class OrderOfTestsTest {
         }
         passSecond("reloaded");
 
-        assertEquals(List.of(2, 3, 4, 5, 6), tested);
+        assertEquals(List.of(6, 5, 4, 3, 2), tested);
         assertEquals(Set.of(2, 3, 4, 5, 6), connections.found().keySet());
     }
 
@@ -48,12 +50,25 @@ final class OrderOfTestsTest {
             passSecond("reload " + i);
             running.remove().run();
         }
-        assertEquals(List.of(2, 3, 4, 5, 6, 2, 3), tested);
+        assertEquals(List.of(6, 5, 4, 3, 2, 6, 5), tested);
+    }
+
+    @Test
+    void when_a_failure_was_corrected_by_a_reload_then_its_test_does_not_wait() {
+        result = new Result(new Obstacle("the login is refused", "Change pg_hba.conf."), true);
+        passSecond("started");
+        running.remove().run();
+
+        result = Result.WORKS;
+        passSecond("corrected");
+        running.forEach(Runnable::run);
+
+        assertEquals(List.of(6, 6, 5), tested);
     }
 
     private Result probe(OtherMember member, boolean logIn) {
         tested.add(member.node());
-        return Result.WORKS;
+        return result;
     }
 
     private void passSecond(String reloads) {
