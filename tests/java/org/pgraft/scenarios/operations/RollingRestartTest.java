@@ -60,6 +60,7 @@ final class RollingRestartTest extends ConfigFixture {
 
     @Test
     @Tag("long")
+    @Tag("alone") // sixty starts under load
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void when_twenty_changes_need_a_restart_then_no_client_of_the_pooler_sees_an_error() throws Exception {
         assertNoErrors(20);
