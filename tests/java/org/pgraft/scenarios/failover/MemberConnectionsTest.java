@@ -14,6 +14,7 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
 
@@ -113,6 +114,28 @@ final class MemberConnectionsTest extends MachinesFixture {
         String token = token(pgraft(n1, "init", "--yes", "--address=" + address));
         assertRefused("n1 cannot connect to this machine", n2, join(n2, n1, token, "--address=" + SAME_ADDRESS));
         assertContains(withDetectedAddress(n2, join(n2, n1, token)).text(), "n2 streams from the primary");
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("alone") // no client may be refused
+    void when_all_servers_reload_and_test_their_connections_again_then_no_client_is_refused() throws Exception {
+        String token = init();
+        joined(token);
+        joined(token);
+        FailoverCluster database = machines.database();
+        database.awaitRecordedQuorum();
+        long epoch = database.epoch();
+
+        for (int round = 0; round < 30; round++) {
+            database.nodes().forEach(TestNode::reload);
+            for (int client = 0; client < 20; client++) {
+                try (Session session = database.connect()) {
+                    session.run("SELECT pg_logical_emit_message(true, 'client', 'commit')");
+                }
+            }
+        }
+        assertEquals(epoch, database.epoch());
     }
 
     /** Lets the third machine try to join while a port is closed. */
