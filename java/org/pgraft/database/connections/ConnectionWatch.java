@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Warns if this member cannot connect to another one that works. A cluster normally uses only the connections to its
- * leader and its primary, so nothing else would show this before a failover. No decision depends on the results.
+ * leader and its primary, so nothing else would show this before a failover. New votes and switches to another site
+ * depend on the results; elections do not.
  *
  * <p>One thread calls the methods, except {@link #close}. Only that one blocks.
  */

@@ -66,6 +66,7 @@ public record SiteSwitch(
         }
         requireMajority();
         requireCandidates(site);
+        requireTests(site);
         return orders.with(sites.withTarget(site));
     }
 
@@ -151,6 +152,24 @@ public record SiteSwitch(
                         "Server \"" + names.apply(other.node()) + "\" cannot connect to \"" + names.apply(target.node())
                                 + "\".",
                         "Run pgraft doctor.");
+            }
+        }
+    }
+
+    /** Members test their connections again after each start and each change of the primary, if they work. */
+    private void requireTests(String site) throws PgraftException {
+        for (int target : state.orders().sites().members(site)) {
+            for (ServerReport other : cluster.reports().values()) {
+                if (other.node() != target
+                        && other.condition().state().works()
+                        && !other.member().site().connections().containsKey(target)) {
+                    throw new PgraftException(
+                            SqlState.NOT_ACCEPTED,
+                            "the members are still testing their connections",
+                            "Server \"" + names.apply(other.node()) + "\" has not tested its connection to \""
+                                    + names.apply(target) + "\" yet.",
+                            "Retry in a few seconds.");
+                }
             }
         }
     }

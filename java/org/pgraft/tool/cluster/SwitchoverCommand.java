@@ -25,6 +25,9 @@ public final class SwitchoverCommand implements Action {
     /** The leader cancels a switch to another site after three minutes. */
     private static final Duration SITE_LIMIT = Duration.ofSeconds(200);
 
+    /** Each refusal of an order is an error in the server log. */
+    private static final long REPEAT_MILLIS = 1000;
+
     @Mixin
     private Target target;
 
@@ -111,7 +114,7 @@ public final class SwitchoverCommand implements Action {
                     .isPresent()) {
                 out.say("site " + site + " is already active");
             } else {
-                session.rows("SELECT pgraft_switch_site($1)", site);
+                orderSwitch(session, out);
                 out.say("site " + site + " takes over");
             }
         }
@@ -146,6 +149,25 @@ public final class SwitchoverCommand implements Action {
             finish(progress, old.get().name(), successor, out);
         }
         FaultTolerance.of(progress.servers()).report(out);
+    }
+
+    /** Repeats the order while it is not accepted, for example because the members still test their connections. */
+    private void orderSwitch(Session session, Output out) throws IOException, InterruptedException {
+        final long deadline = System.nanoTime() + limit.or(SITE_LIMIT).toNanos();
+        for (boolean first = true; ; first = false) {
+            try {
+                session.rows("SELECT pgraft_switch_site($1)", site);
+                return;
+            } catch (ToolException e) {
+                if (!"PGR01".equals(e.sqlState()) || System.nanoTime() - deadline >= 0) {
+                    throw e;
+                }
+                if (first) {
+                    out.say("waiting: " + e.getMessage());
+                }
+            }
+            Thread.sleep(REPEAT_MILLIS);
+        }
     }
 
     private void follow(String old, String successor, Output out) throws IOException, InterruptedException {

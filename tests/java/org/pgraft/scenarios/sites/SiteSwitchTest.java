@@ -138,6 +138,21 @@ final class SiteSwitchTest extends SitesFixture {
         }
     }
 
+    @Test
+    @Tag("long")
+    void when_a_member_has_just_started_and_cannot_connect_to_the_new_site_then_a_switch_is_refused() throws Exception {
+        form(3, 1);
+        TestNode n2 = a.get(1);
+        TestNode n4 = b.get(0);
+        n4.host().closePort(n4.host().serverPort(), n2.host());
+        n2.stop("fast");
+        n2.startServer();
+        awaitState(n1, n2, "streaming");
+
+        assertRefused("\"n2\" cannot connect to \"n4\"", n1, "switchover", "--site=b");
+        assertEquals("n1 n2 n3", voters(n1));
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {3, 1})
     @Tag("long")

@@ -29,7 +29,7 @@ final class StuckSiteTest extends SitesFixture {
         Process freezer = new ProcessBuilder("sh", "-c", "read line; kill -STOP " + n4.worker()).start();
         TableLoad.during(machines.database(), 2, 20, load -> {
                     try (Session session = n1.connect()) {
-                        session.rows("SELECT pgraft_switch_site('b')");
+                        Await.accepted("the switch begins", () -> session.rows("SELECT pgraft_switch_site('b')"));
                         while (session.number("SELECT count(*) FROM pgraft_members() WHERE is_voter") < 4) {
                             Thread.sleep(2);
                         }

@@ -1,0 +1,80 @@
+package org.pgraft.database.rules;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.Activity;
+import org.pgraft.database.rules.ServerReport.Serving;
+import org.pgraft.database.rules.ServerReport.Standby;
+import org.pgraft.database.sites.SiteSwitch;
+import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.SqlState;
+
+/** Node 3 shall take over for site b. The tests differ in what node 2 knows about its connection to it. */
+final class SwitchConnectionsTest extends PrimaryDecisionFixture {
+    @BeforeEach
+    void letAllStream() {
+        state = state.withOrders(state.orders().with(new Sites(Map.of(1, "a", 2, "a", 3, "b"), Set.of(), "", false)));
+        Standby streaming = new Standby(500, 0);
+        add(ReportBuilder.primary(1)
+                .site(site("a", Map.of(2, true, 3, true)))
+                .serving(new Serving(0, 0, 0, true, Map.of(2, streaming, 3, streaming))));
+        add(ReportBuilder.standby(3).site(site("b", Map.of(1, true, 2, true))));
+    }
+
+    @Test
+    void when_the_connection_works_then_the_switch_begins() throws Exception {
+        add(ReportBuilder.standby(2).site(site("a", Map.of(3, true))));
+
+        assertEquals("b", switchSite().sites().target());
+    }
+
+    @Test
+    void when_the_connection_fails_then_the_switch_is_refused() {
+        add(ReportBuilder.standby(2).site(site("a", Map.of(3, false))));
+
+        assertEquals(SqlState.WRONG_STATE, refusal().sqlState());
+        assertEquals("Server \"n2\" cannot connect to \"n3\".", refusal().detail());
+    }
+
+    @Test
+    void when_the_connection_is_not_tested_yet_then_the_order_must_be_repeated() {
+        add(ReportBuilder.standby(2).site(site("a", Map.of())));
+
+        assertEquals(SqlState.NOT_ACCEPTED, refusal().sqlState());
+        assertEquals(
+                "Server \"n2\" has not tested its connection to \"n3\" yet.",
+                refusal().detail());
+    }
+
+    @Test
+    void when_a_member_does_not_work_then_the_switch_does_not_wait_for_its_tests() throws Exception {
+        add(ReportBuilder.standby(2).site(site("a", Map.of())));
+        reports.put(2, reports.get(2).withCondition(Activity.STARTING.condition()));
+
+        assertEquals("b", switchSite().sites().target());
+    }
+
+    private void add(ReportBuilder server) {
+        ServerReport report = server.end(2, 500).build();
+        reports.put(report.node(), report);
+    }
+
+    private static SiteReport site(String name, Map<Integer, Boolean> connections) {
+        return new SiteReport(name, false, true, false, false, true, 0, connections);
+    }
+
+    private Orders switchSite() throws PgraftException {
+        SiteSwitch.Limits limits = new SiteSwitch.Limits(300, 1000, false);
+        return new SiteSwitch(state, cluster(), Set.of(1, 2), limits, node -> "n" + node).to("b");
+    }
+
+    private Failure refusal() {
+        return assertThrows(PgraftException.class, this::switchSite).failure();
+    }
+}
