@@ -51,7 +51,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
 	panels check check-ci check-all check-release matrix coverage format lint analyze reference site demo demo-picture \
-	deb sbom chart kubernetes arm64 dist release reproducible soak clean headers help FORCE require-server require-jdk
+	deb sbom chart kubernetes arm64 release reproducible soak clean headers help FORCE require-server require-jdk
 
 ##@ Build and install
 
@@ -267,11 +267,6 @@ sbom: | require-jdk ## create a software bill of materials (CycloneDX)
 
 deb: | $(if $(PG_CONFIG),require-server) ## build the Debian packages in target/deb
 	@scripts/build_deb
-
-dist: sbom ## create the source archive for PGXN from the last commit
-	sed 's/@VERSION@/$(VERSION)/; s/@EXTENSION@/$(basename $(VERSION))/' packaging/release/META.json >target/META.json
-	git archive --format=zip --prefix=pgraft-$(VERSION)/ --add-file=$(TARGET)/bom.json --add-file=target/META.json \
-		-o target/pgraft-$(VERSION).zip HEAD
 
 release: ## build all files of a release in target/release (PG="17 18")
 	@PG="$(PG)" packaging/release/build
