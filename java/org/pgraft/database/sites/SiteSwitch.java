@@ -156,13 +156,17 @@ public record SiteSwitch(
         }
     }
 
-    /** Members test their connections again after each start and each change of the primary, if they work. */
+    /**
+     * Members test their connections again after each start and each change of the primary. A standby that does not
+     * stream tests nothing, so the switch does not wait for it.
+     */
     private void requireTests(String site) throws PgraftException {
+        final List<ServerReport> testing = cluster.reports().values().stream()
+                .filter(server -> server.node() == state.primary() || VoteDecision.isReady(server, state, cluster))
+                .toList();
         for (int target : state.orders().sites().members(site)) {
-            for (ServerReport other : cluster.reports().values()) {
-                if (other.node() != target
-                        && other.condition().state().works()
-                        && !other.member().site().connections().containsKey(target)) {
+            for (ServerReport other : testing) {
+                if (other.node() != target && !other.member().site().connections().containsKey(target)) {
                     throw new PgraftException(
                             SqlState.NOT_ACCEPTED,
                             "the members are still testing their connections",

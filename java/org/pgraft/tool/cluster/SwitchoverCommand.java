@@ -163,7 +163,7 @@ public final class SwitchoverCommand implements Action {
                     throw e;
                 }
                 if (first) {
-                    out.say("waiting: " + e.getMessage());
+                    out.say("waiting: " + e.getMessage() + (e.detail() == null ? "" : ". " + e.detail()));
                 }
             }
             Thread.sleep(REPEAT_MILLIS);

@@ -23,8 +23,8 @@ public final class ContainerCpuShare implements CreateContainerCmdModifier {
                     List.of("docker", "info", "--format={{.CgroupDriver}}"))
             .orFail("docker info")
             .text()
-            .strip()
-            .equals("cgroupfs");
+            .lines()
+            .anyMatch("cgroupfs"::equals);
 
     /** For Testcontainers. */
     public ContainerCpuShare() {}

@@ -17,13 +17,12 @@ import org.pgraft.node.protocol.SqlState;
 
 /** Node 3 shall take over for site b. The tests differ in what node 2 knows about its connection to it. */
 final class SwitchConnectionsTest extends PrimaryDecisionFixture {
+    private static final Standby STREAMING = new Standby(500, 0);
+
     @BeforeEach
     void letAllStream() {
         state = state.withOrders(state.orders().with(new Sites(Map.of(1, "a", 2, "a", 3, "b"), Set.of(), "", false)));
-        Standby streaming = new Standby(500, 0);
-        add(ReportBuilder.primary(1)
-                .site(site("a", Map.of(2, true, 3, true)))
-                .serving(new Serving(0, 0, 0, true, Map.of(2, streaming, 3, streaming))));
+        addPrimary(Map.of(2, STREAMING, 3, STREAMING));
         add(ReportBuilder.standby(3).site(site("b", Map.of(1, true, 2, true))));
     }
 
@@ -58,6 +57,28 @@ final class SwitchConnectionsTest extends PrimaryDecisionFixture {
         reports.put(2, reports.get(2).withCondition(Activity.STARTING.condition()));
 
         assertEquals("b", switchSite().sites().target());
+    }
+
+    @Test
+    void when_a_standby_receives_no_wal_then_the_switch_does_not_wait_for_its_tests() throws Exception {
+        add(ReportBuilder.standby(2).site(site("a", Map.of())));
+        addPrimary(Map.of(3, STREAMING));
+
+        assertEquals("b", switchSite().sites().target());
+    }
+
+    @Test
+    void when_a_standby_shall_copy_the_primary_then_the_switch_does_not_wait_for_its_tests() throws Exception {
+        add(ReportBuilder.standby(2).site(site("a", Map.of())));
+        state = state.withOrders(state.orders().withCopy(2, true));
+
+        assertEquals("b", switchSite().sites().target());
+    }
+
+    private void addPrimary(Map<Integer, Standby> standbys) {
+        add(ReportBuilder.primary(1)
+                .site(site("a", Map.of(2, true, 3, true)))
+                .serving(new Serving(0, 0, 0, true, standbys)));
     }
 
     private void add(ReportBuilder server) {

@@ -133,6 +133,8 @@ final class SiteSwitchTest extends SitesFixture {
 
             pgraft(n1, "config", "set", "pgraft.election_timeout=3s");
             pgraft(n1, "restart");
+            // The standby first streams the end of the old timeline, and then stops for a moment.
+            machines.database().awaitReplay();
             awaitState(n1, b.get(0), "streaming");
             assertContains(pgraft(n1, "switchover", "--site=b"), "n2 is the primary");
         }
