@@ -166,7 +166,8 @@ public record SiteSwitch(
                 .toList();
         for (int target : state.orders().sites().members(site)) {
             for (ServerReport other : testing) {
-                if (other.node() != target && !other.member().site().connections().containsKey(target)) {
+                if (other.node() != target
+                        && !other.member().site().connections().containsKey(target)) {
                     throw new PgraftException(
                             SqlState.NOT_ACCEPTED,
                             "the members are still testing their connections",
