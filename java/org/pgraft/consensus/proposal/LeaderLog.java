@@ -55,8 +55,9 @@ public final class LeaderLog implements ProposalQueue.Leader {
     @Override
     public CompletableFuture<ProposalResult> append(Batch batch, long timeoutNanos) {
         final long attemptNanos = Math.min(timeoutNanos, ATTEMPT_NANOS);
-        if (lease.heldTerm(clock.nanos()) != 0) {
-            return appendLocally(batch.encode(), attemptNanos);
+        final long term = lease.heldTerm(clock.nanos());
+        if (term != 0) {
+            return appendLocally(batch.encode(), term, attemptNanos);
         }
         return call(clients.bulk(), PeerMessage.Kind.FORWARD, batch::encode, attemptNanos)
                 .map(response -> response.handle(LeaderLog::proposalResult))
@@ -64,17 +65,20 @@ public final class LeaderLog implements ProposalQueue.Leader {
     }
 
     /**
-     * Appends a batch to the log of this node. The caller has checked the lease. The lease is checked again after the
-     * batch was applied, because this node may have lost it in between, and may be the leader again while another
-     * node's lease is still valid. The outcome is then unknown. The same batch is proposed again, and the store returns
-     * its first result.
+     * Appends a batch to the log of this node. The result counts if the entry was committed in the term of the lease,
+     * even if the lease has ended since. All earlier leases had expired before, and each later leader has the entry
+     * (Raft paper, section 5.4.3).
+     *
+     * <p>In a later term, this node may be the leader again while the lease of another node is still valid. The outcome
+     * is then unknown. The same batch is proposed again, and the store returns its first result.
+     *
+     * @param term the term in which the caller has found the lease valid
      */
-    private CompletableFuture<ProposalResult> appendLocally(ByteBuffer batch, long timeoutNanos) {
+    private CompletableFuture<ProposalResult> appendLocally(ByteBuffer batch, long term, long timeoutNanos) {
         return raft.append(batch, timeoutNanos)
-                .thenApply(proposalResult ->
-                        proposalResult.kind() == ProposalResult.Kind.DONE && lease.heldTerm(clock.nanos()) == 0
-                                ? ProposalResult.UNKNOWN
-                                : proposalResult);
+                .thenApply(result -> result.kind() == ProposalResult.Kind.DONE && raft.openTerm() != term
+                        ? ProposalResult.UNKNOWN
+                        : result);
     }
 
     private static ProposalResult proposalResult(byte[] bytes, Throwable failure) {
@@ -101,7 +105,8 @@ public final class LeaderLog implements ProposalQueue.Leader {
 
     /** Appends a batch from another member, unless this node does not understand it. It would stop all members. */
     public CompletableFuture<PeerMessage.Answer> appendForwarded(ByteBuffer batch) {
-        if (lease.heldTerm(clock.nanos()) == 0) {
+        final long term = lease.heldTerm(clock.nanos());
+        if (term == 0) {
             return CompletableFuture.completedFuture(PeerMessage.Answer.of(PeerMessage.Verdict.NOT_LEADER));
         }
         try {
@@ -116,7 +121,7 @@ public final class LeaderLog implements ProposalQueue.Leader {
         } catch (PgraftException e) {
             return CompletableFuture.completedFuture(PeerMessage.Answer.refused(e.getMessage()));
         }
-        return appendLocally(batch, ATTEMPT_NANOS).thenApply(proposalResult -> switch (proposalResult.kind()) {
+        return appendLocally(batch, term, ATTEMPT_NANOS).thenApply(proposalResult -> switch (proposalResult.kind()) {
             case DONE ->
                 new PeerMessage.Answer(
                         PeerMessage.Verdict.ANSWERED, proposalResult.result().encode());
