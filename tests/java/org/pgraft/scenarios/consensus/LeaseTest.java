@@ -20,8 +20,8 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /**
- * An isolated or frozen leader loses its lease before another node becomes leader. After that, it acknowledges no write
- * and answers no linearizable read.
+ * An isolated or frozen leader loses its lease before another node becomes leader. After that, it accepts no write and
+ * answers no linearizable read.
  */
 final class LeaseTest extends ClusterTest {
     private static final Set<String> REFUSED = Set.of("PGR01", "08007");
