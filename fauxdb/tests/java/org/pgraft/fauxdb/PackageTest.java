@@ -115,9 +115,9 @@ final class PackageTest {
         Path images = Files.writeString(directory.resolve("images.yaml"), services);
         try {
             compose(images, "up", "--detach", "n1", "n2", "n3", "f1", "f2", "f3");
-            Programs.await("the instance of the primary listens", () -> listening(images) > 0);
-            // The standbys copy the primary first.
-            Programs.await("all instances listen", () -> listening(images) == 3);
+            Programs.await(
+                    "all instances listen",
+                    () -> compose(images, "logs", "f1", "f2", "f3").split("listening on").length == 4);
             String primary = compose(
                     images,
                     "exec",
@@ -136,10 +136,6 @@ final class PackageTest {
         } finally {
             compose(images, "down", "--volumes", "--timeout", "1");
         }
-    }
-
-    private static int listening(Path images) {
-        return compose(images, "logs", "f1", "f2", "f3").split("listening on").length - 1;
     }
 
     private static String run(String... command) {
