@@ -10,6 +10,8 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.logging.Level;
+import java.util.logging.Logger;
 import org.pgraft.pooler.ServerView.State;
 
 /**
@@ -29,6 +31,16 @@ final class ServerSession {
     private static final long URGENT_RETRY_MILLIS = 100;
 
     private static final long RETRY_MILLIS = 1000;
+
+    /**
+     * After a failed login, version 42.7.7 of the driver logs a stack trace if it cannot close the socket cleanly. The
+     * failure itself is logged here. The level of a logger lasts only while something refers to it.
+     */
+    private static final Logger FAILED_CLOSES = Logger.getLogger("org.postgresql.core.ConnectionFactory");
+
+    static {
+        FAILED_CLOSES.setLevel(Level.SEVERE);
+    }
 
     private final Address server;
     private final AgentSettings settings;
