@@ -366,6 +366,25 @@ restart_recovery(void)
 		sleep_ms(RETRY_MS);
 }
 
+/*
+ * Updates pg_stat_wal_receiver.  Whenever the startup process asks for WAL, it stores
+ * primary_slot_name there, and in some minor releases also primary_conninfo.  Both are
+ * only placeholders.
+ */
+static void
+show_connection(WalReceiverConn *connection, const char *slot)
+{
+	/* Passwords are hidden in the result. */
+	char *conninfo = walrcv_get_conninfo(connection);
+
+	SpinLockAcquire(&WalRcv->mutex);
+	strlcpy(WalRcv->slotname, slot, sizeof(WalRcv->slotname));
+	strlcpy(WalRcv->conninfo, conninfo != NULL ? conninfo : "", sizeof(WalRcv->conninfo));
+	SpinLockRelease(&WalRcv->mutex);
+	if (conninfo != NULL)
+		pfree(conninfo);
+}
+
 static bool
 start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 {
@@ -386,10 +405,7 @@ start_streaming(WalReceiverConn *connection, const WalRcvStreamOptions *options)
 	strlcpy(slot, connected_epoch == PGRAFT_NO_CLUSTER ? pgraft_standby_own_slot() : pgraft_failover()->slot,
 			sizeof(slot));
 	own.slotname = slot[0] == '\0' ? NULL : slot;
-	/* For pg_stat_wal_receiver. */
-	SpinLockAcquire(&WalRcv->mutex);
-	strlcpy(WalRcv->slotname, slot, sizeof(WalRcv->slotname));
-	SpinLockRelease(&WalRcv->mutex);
+	show_connection(connection, slot);
 	return (original->walrcv_startstreaming)(connection, &own);
 }
 
