@@ -123,8 +123,10 @@ public final class PostgresErrors {
         final String general =
                 "Run SELECT * FROM pgraft_check_replication() on {server}, and look at the server logs of {server} and"
                         + " {primary}.";
-        // The client library tries with and without SSL, and reports both errors.
         final String shown = error.replaceFirst("^could not connect to the primary server: ", "")
+                // PostgreSQL reports this whenever a primary shuts down, so also in a switchover.
+                .replaceFirst("(?s)^could not send end-of-streaming message.*", "the last connection was closed")
+                // The client library tries with and without SSL, and reports both errors.
                 .replaceFirst("^(.+)\\s\\1$", "$1");
         return new Condition(
                 ServerState.CONNECTING,

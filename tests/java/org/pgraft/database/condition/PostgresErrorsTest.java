@@ -20,6 +20,15 @@ final class PostgresErrorsTest {
                         .cause());
     }
 
+    @Test
+    void when_the_primary_has_shut_down_then_the_end_of_the_stream_is_described_plainly() {
+        final String error = "could not send end-of-streaming message to primary: SSL connection has been closed"
+                + " unexpectedly\nno COPY in progress";
+        assertEquals(
+                "connecting to the primary: the last connection was closed",
+                PostgresErrors.replication(error, "n1").obstacle().cause());
+    }
+
     @ParameterizedTest
     @CsvSource(
             delimiter = '|',
