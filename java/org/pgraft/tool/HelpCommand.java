@@ -65,7 +65,7 @@ public final class HelpCommand implements Action {
         for (CommandGroup group : CommandGroup.ALL) {
             text.append("\n" + group.title() + ":\n");
             group.in(program)
-                    .forEach(command -> text.append("  %-12s%s\n"
+                    .forEach(command -> text.append("  %-10s  %s\n"
                             .formatted(command.name(), command.usageMessage().header()[0])));
         }
         return text.toString();

@@ -72,6 +72,7 @@ final class InstalledToolTest {
         assertEquals(help, new Tool().text("pooler", "setup", "--help"));
         String all = new Tool().text("--help");
         assertTrue(all.matches("(?s).*\nDaily operation:\n  status .*\nMaintenance:\n.*"), all);
+        assertTrue(all.contains("\n  confirm-version  Finish"), all);
         assertEquals("See pgraft help.", new Tool().error(2, ".hint", "help", "nonsense"));
     }
 
