@@ -124,7 +124,7 @@ public final class PostgresErrors {
                 "Run SELECT * FROM pgraft_check_replication() on {server}, and look at the server logs of {server} and"
                         + " {primary}.";
         final String shown = error.replaceFirst("^could not connect to the primary server: ", "")
-                // PostgreSQL reports this whenever a primary shuts down, so also in a switchover.
+                // PostgreSQL can report this when the primary shuts down, for example in a switchover.
                 .replaceFirst("(?s)^could not send end-of-streaming message.*", "the last connection was closed")
                 // The client library tries with and without SSL, and reports both errors.
                 .replaceFirst("^(.+)\\s\\1$", "$1");
