@@ -1,6 +1,7 @@
 package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -28,6 +29,8 @@ final class PackageRemovalTest {
     private static final String CHECK_WHILE_LOADED =
             "setpriv --reuid=$user env LD_PRELOAD=$PWD/pgraft.so yes | { read -r line; $check; }";
 
+    private static final String AS_IN_A_CONTAINER = "check=\"setpriv --bounding-set=-sys_ptrace $check\"; ";
+
     @TempDir
     Path directory;
 
@@ -50,11 +53,20 @@ final class PackageRemovalTest {
         assertResult(0, "warning: process", "user=nobody; " + CHECK_WHILE_LOADED);
     }
 
-    private void assertResult(int status, String text, String script) {
+    @Test
+    void when_root_may_not_inspect_other_users_then_the_check_becomes_postgres_and_no_other_user() {
+        assertResult(1, "would not start", AS_IN_A_CONTAINER + "user=postgres; " + CHECK_WHILE_LOADED);
+        // The user could stop each process that the check starts in that name, and delay the removal.
+        Output output = assertResult(0, "", AS_IN_A_CONTAINER + "user=nobody; " + CHECK_WHILE_LOADED);
+        assertFalse(output.text().contains("warning: process"), output::text);
+    }
+
+    private Output assertResult(int status, String text, String script) {
         String program =
                 Path.of("packaging/installed/require_unused").toAbsolutePath().toString();
         Output output = Command.run(List.of("sh", "-ec", PREAMBLE + script, directory.toString(), program));
         assertEquals(status, output.status(), output::text);
         assertTrue(output.text().contains(text), output::text);
+        return output;
     }
 }
