@@ -42,10 +42,11 @@ final class NamespaceNetwork implements HostNetwork {
         } catch (IOException e) {
             throw new IllegalStateException("cannot write to " + directory, e);
         }
-        // Docker drops bridged traffic unless a rule accepts it
+        // Without a fixed address, a bridge takes the lowest one of its ports. A new node could then end the idle
+        // connections of the test. Docker drops bridged traffic unless a rule accepts it.
         script("""
             set -e
-            ip link add "$1" type bridge
+            ip link add "$1" address 02:00:00:00:00:01 type bridge
             ip addr add "$2.1/24" dev "$1"
             ip link set "$1" up
             iptables -w -I FORWARD -i "$1" -o "$1" -j ACCEPT
