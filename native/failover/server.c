@@ -256,9 +256,9 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->system_id = (int64) GetSystemIdentifier();
 	failover->timeline = timeline;
 	failover->wal_end = (int64) end;
-	failover->received_wal = (int64) Max(end, GetWalRcvFlushRecPtr(NULL, NULL));
 	flushed = (int64) flushed_record(standby, timeline, end);
 	failover->flushed_wal = Max(failover->flushed_wal, flushed);
+	pgraft_replay_report();
 	failover->kept_promise = waited;
 	failover->oldest_wal = oldest_wal();
 	failover->receiving = standby && pgraft_receiver_hears();
@@ -425,6 +425,7 @@ static bool
 primary_round(PgraftFailover *failover, PgraftFailoverAction action)
 {
 	pgraft_quorum_check();
+	pgraft_hand_over_write_record();
 	if (hands_over(action))
 	{
 		pgraft_hand_over(action == PGRAFT_FAILOVER_HAND_OVER);

@@ -138,6 +138,14 @@ typedef enum PgraftUserData
 	PGRAFT_USER_DATA_PRESENT = 2
 } PgraftUserData;
 
+/* What it means if replay makes no progress from now on.  Java: org.pgraft.database.rules.Replay.Stall. */
+typedef enum PgraftReplayStall
+{
+	PGRAFT_STALL_NONE = 0,	/* no complete record waits, or replay is paused or delayed */
+	PGRAFT_STALL_WAITS = 1, /* a session or a disk can be the cause */
+	PGRAFT_STALL_HANGS = 2
+} PgraftReplayStall;
+
 /* What probe.c does now. */
 typedef enum PgraftProbeStep
 {
@@ -195,6 +203,7 @@ typedef struct PgraftFailover
 							   * do not wait, 0: none */
 	int64 guard;			  /* a PgraftGuard */
 	int64 catch_up;			  /* a switchover waits for this standby's replay */
+	int64 records_wanted;	  /* incremented when the primary shall write a record */
 
 	/* Written by the worker. */
 	int64 readable; /* a standby may be read */
@@ -223,6 +232,10 @@ typedef struct PgraftFailover
 	int64 wal_end;
 	int64 received_wal;		/* standby: end of the WAL on its disk; it may not
 							 * have replayed all of it */
+	int64 received_epoch;	/* the timeline of received_wal */
+	int64 received_promise; /* "promised" before these two were read; 0: the disk
+							 * can have more WAL */
+	int64 replay_stall;		/* a PgraftReplayStall */
 	int64 flushed_wal;		/* end of a record on its disk; never decreases */
 	int64 first_record;		/* primary: end of the first record of its
 							 * timeline, or later */

@@ -188,6 +188,18 @@ wait_for_slow_disks(const PgraftFailover *failover)
 	seen = flushed;
 }
 
+/* Writes the record with which the engine tests the replay of the successor.  Called in each round of a primary. */
+void
+pgraft_hand_over_write_record(void)
+{
+	static int64 written = 0;
+	int64 wanted = PGRAFT_READ(pgraft_failover()->records_wanted);
+
+	if (wanted != written)
+		pgraft_flush_new_record();
+	written = wanted;
+}
+
 /* Whether the server restarts or stops now. */
 bool
 pgraft_hand_over_is_done(void)

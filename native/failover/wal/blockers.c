@@ -94,6 +94,13 @@ replay_may_wait_for_session(void)
 	return class != PG_WAIT_IO && class != PG_WAIT_LWLOCK && class != PG_WAIT_ACTIVITY && class != PG_WAIT_TIMEOUT;
 }
 
+/* Whether replay can be waiting for a session or for a disk. */
+bool
+pgraft_blockers_may_delay(void)
+{
+	return replay_may_wait_for_session() || replay_waits_for() == PG_WAIT_IO;
+}
+
 /* These calls fail if the process has ended. */
 static void
 end_process(int pid)

@@ -4,6 +4,7 @@
 
 #include "access/xlogdefs.h"
 
+extern bool pgraft_blockers_may_delay(void);
 extern void pgraft_blockers_end(void);
 extern void pgraft_blockers_forget(void);
 extern void pgraft_blockers_watch(XLogRecPtr replayed);

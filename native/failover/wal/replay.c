@@ -77,6 +77,44 @@ is_complete(XLogRecPtr replayed)
 	return received != InvalidXLogRecPtr && replayed >= received;
 }
 
+/* WAL that ends at the end of a page can end within a record. */
+static bool
+has_work(const PgraftFailover *failover)
+{
+	return failover->role == PGRAFT_SERVER_STANDBY && failover->received_wal > failover->wal_end &&
+		   (failover->flushed_wal > failover->wal_end || failover->received_wal % XLOG_BLCKSZ != 0) &&
+		   !pgraft_replay_is_paused() && !pgraft_delay_is_used();
+}
+
+/*
+ * Adds the WAL that waits for replay to the report of the server.
+ *
+ * The WAL receiver publishes a position, reads the promise, and then confirms the position.
+ * So with the opposite order here, the result includes all that it can ever confirm to the
+ * primary of an earlier epoch.  Before its first start, the disk can have more WAL.
+ */
+void
+pgraft_replay_report(void)
+{
+	static int64 last = 0;
+	PgraftFailover *failover = pgraft_failover();
+	int64 promised = PGRAFT_READ(failover->promised);
+	TimeLineID timeline;
+	XLogRecPtr received;
+
+	pg_memory_barrier();
+	received = GetWalRcvFlushRecPtr(NULL, &timeline);
+	failover->received_wal = Max(failover->wal_end, (int64) received);
+	failover->received_epoch = Max(failover->timeline, (int64) timeline);
+	failover->received_promise = received == InvalidXLogRecPtr ? 0 : promised;
+	/* The search for the cause reads the state of all sessions, so it is omitted while replay advances. */
+	if (failover->wal_end != last || !has_work(failover))
+		failover->replay_stall = PGRAFT_STALL_NONE;
+	else
+		failover->replay_stall = pgraft_blockers_may_delay() ? PGRAFT_STALL_WAITS : PGRAFT_STALL_HANGS;
+	last = failover->wal_end;
+}
+
 /*
  * Makes sure that replay completes soon.  Called in each round while this server
  * must report the end of its WAL, or a switchover waits for it.

@@ -5,6 +5,7 @@
 extern bool pgraft_replay_is_active(void);
 extern bool pgraft_replay_is_paused(void);
 extern bool pgraft_replay_is_consistent(void);
+extern void pgraft_replay_report(void);
 extern void pgraft_replay_complete(void);
 extern void pgraft_replay_name_delay(bool completing, bool promoting);
 extern bool pgraft_replay_needs_restart(void);

@@ -339,6 +339,9 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             if (state.lastPrimary() != roles.primary() || (phase == Phase.FLUSHING && state.primary() == 0)) {
                 return error(roles.primary(), "is no longer the primary");
             }
+            if (own.hangs() && roles.needed().contains(own.node())) {
+                return error(own.node(), "does not replay its WAL");
+            }
             if (phase == Phase.LINKING && !rules.mayCommit(state.quorums(), roles.first())) {
                 return error(roles.primary(), "other standbys count for commits than before");
             }

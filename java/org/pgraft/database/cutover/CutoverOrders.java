@@ -137,7 +137,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 prepare(Kind.UPGRADE, options, roles(source, kept), responding).with(absent);
         for (int node : responding) {
             final ServerReport server = cluster.reports().get(node);
-            if (!server.member().isWitness() && !(state.isCopy(server) && server.promotable())) {
+            if (!server.member().isWitness() && !(state.isCopy(server) && server.promotable() && !server.hangs())) {
                 throw refused(
                         server(node) + " has no usable copy of the data",
                         "Wait until it streams, or stop it. " + SEE_STATUS);
@@ -177,7 +177,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                         server.node() != except && primary.serving().standbys().containsKey(server.node()))
                 .filter(server -> !state.orders().copies().contains(server.node()))
                 .filter(server -> rules.mayJoinQuorum(
-                        server.promotable() && !server.outdated(),
+                        server.promotable() && !server.outdated() && !server.hangs(),
                         server.member().priority()))
                 .sorted(Comparator.comparing((ServerReport server) -> ReplayLag.isFar(
                                 server.end().position(), primary.end().position()))

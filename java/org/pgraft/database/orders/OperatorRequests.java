@@ -17,11 +17,13 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.RestartDecision;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.PgraftException;
@@ -146,7 +148,7 @@ public final class OperatorRequests {
 
     /**
      * The standby with the highest priority, or the most advanced one of them. The primary sends all WAL before it
-     * stops. A standby whose replay is far behind, or that lacks a locale or a library, is the last choice.
+     * stops. A standby whose replay is far behind or stalled, or that lacks a locale or a library, is the last choice.
      */
     private int successor(FailoverState state, Cluster cluster) throws PgraftException {
         final List<ServerReport> ready = new ArrayList<>();
@@ -164,7 +166,7 @@ public final class OperatorRequests {
         return ready.stream()
                 .max(Comparator.comparing((ServerReport server) ->
                                 !ReplayLag.isFar(server.end().position(), end))
-                        .thenComparing(server -> server.serving().fault() == ServerReport.Fault.NONE)
+                        .thenComparing(server -> server.replay().stall() == Stall.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(ServerReport::end)
@@ -185,6 +187,12 @@ public final class OperatorRequests {
         }
         if (!rules.mayLead(server.member().priority())) {
             return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
+        }
+        if (server.serving().fault() != Fault.NONE) {
+            return Optional.of("does not work: " + server.serving().fault().obstacle().cause());
+        }
+        if (server.hangs()) {
+            return Optional.of("does not replay its WAL");
         }
         if (!server.promotable()
                 || server.outdated()
@@ -243,6 +251,12 @@ public final class OperatorRequests {
                     "server \"" + name + "\" cannot become the primary",
                     "It has no complete copy of the data.",
                     "Choose another server. " + SEE_STATUS);
+        }
+        if (target.hangs()) {
+            throw refused(
+                    "server \"" + name + "\" cannot become the primary",
+                    "It does not replay its WAL.",
+                    target.condition().obstacle().of(name).hint());
         }
         if (state.isPassive(node) && !rules.mayLead(target.member().priority())) {
             throw refused(

@@ -246,6 +246,11 @@ public record FailoverState(
         return changed(quorums, promotions, wanted, version + 1);
     }
 
+    /** The same version, in which the next election prefers a server. */
+    FailoverState preferring(int node) {
+        return changed(quorums, promotions, orders.withSuccessor(node, false), version);
+    }
+
     /** Records that the primary was shut down, and no other server shall take over. */
     FailoverState withStopped() {
         return new FailoverState(

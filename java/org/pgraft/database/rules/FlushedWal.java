@@ -85,10 +85,11 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
         return end.epoch() == state.epoch() ? with(QUORUM, end) : this;
     }
 
-    /** Returns the report, marked as outdated if the server has read all of its WAL, and has less than it had. */
+    /** Returns the report, marked as outdated if the server knows the end of its WAL, and has less than it had. */
     public ServerReport check(ServerReport server, FailoverState state, Rules rules) {
         final boolean replayed = server.role() == Role.STANDBY && server.ready() && server.promised() > 0;
-        return replayed && !rules.mayReport(server.flushedEnd(), required(server.node(), state))
+        return (replayed || server.knowsEndWithoutReplay())
+                        && !rules.mayReport(server.flushedEnd(), required(server.node(), state))
                 ? server.asOutdated()
                 : server;
     }

@@ -45,7 +45,7 @@ public record LeaderView(
      * @param end the position of the end of its WAL
      * @param promotable see {@link ServerReport}; false while it is outdated
      * @param diverged whether it needs other files before it can follow the primary
-     * @param faulty whether it has a {@link ServerReport.Fault}, so that its promotion could fail
+     * @param faulty whether it has a {@link ServerReport.Fault} or its replay hangs, so that its promotion could fail
      */
     public record Server(
             long end,

@@ -5,6 +5,7 @@ import static org.pgraft.database.rules.ElectionResult.nobody;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,7 +131,22 @@ public final class PrimaryDecision {
                 // A restore must also work if no server can be elected.
                 .or(() -> Optional.of(Reason.LOST).filter(lost -> cutover.isFrozen() && cluster.primaryExpired()))
                 .filter(reason -> reason == Reason.UNUSABLE || !awaitsLastWal(state, cluster))
-                .map(reason -> state.openElection(reason, latest));
+                .map(reason -> preferOldPrimary(state, cluster).openElection(reason, latest));
+    }
+
+    /**
+     * If the successor of a switchover has not admitted clients, the election prefers the old primary. The other
+     * standbys can fail in the same way. Clients do not wait for an old primary that still replays its WAL.
+     */
+    private static FailoverState preferOldPrimary(FailoverState state, Cluster cluster) {
+        final List<Promotion> all = state.promotions();
+        final boolean failed = all.size() > 1
+                && state.unserved().size() == 1
+                && all.get(all.size() - 1).reason() == Reason.SWITCHOVER
+                && state.orders().successor() == 0;
+        final ServerReport old =
+                failed ? cluster.reports().get(all.get(all.size() - 2).node()) : null;
+        return old != null && isReady(old, state) ? state.preferring(old.node()) : state;
     }
 
     /**
@@ -284,11 +300,28 @@ public final class PrimaryDecision {
                 .filter(server -> server.role() == Role.STANDBY)
                 .toList();
         final boolean winnable = state.lossMax() == FailoverSettings.NO_LOSS
-                ? rules.mayGrant(state.quorums(), nodes(candidates))
-                        && !electable(candidates).isEmpty()
+                ? electable(candidates).stream().anyMatch(server -> suffice(candidates, server, state, cluster))
                 : mostAdvanced(state, cluster, candidates, state.orders().successor())
                         .isPresent();
         return winnable ? Optional.of(reason) : Optional.empty();
+    }
+
+    /** Whether there are enough reports for a winner, together with the servers that cannot replay their WAL. */
+    private boolean suffice(List<ServerReport> reporters, ServerReport winner, FailoverState state, Cluster cluster) {
+        final Set<Integer> nodes = new HashSet<>(nodes(reporters));
+        copies(state, cluster)
+                .filter(server -> countsWithoutReplay(server, winner, state))
+                .forEach(server -> nodes.add(server.node()));
+        return rules.mayGrant(state.quorums(), nodes);
+    }
+
+    private boolean countsWithoutReplay(ServerReport server, ServerReport winner, FailoverState state) {
+        // Before the election, the winner may not have replayed all of its WAL yet.
+        final WalEnd end = state.electing().isPresent() ? winner.end() : winner.flushedEnd();
+        return server.knowsEndWithoutReplay()
+                && server.promised() == state.epoch()
+                && !server.outdated()
+                && rules.mayCountWithoutReplay(end, server.replay().received());
     }
 
     /** Whether another server has all data of one that is being promoted. */
@@ -331,7 +364,11 @@ public final class PrimaryDecision {
 
     /** Whether a server can take part in an election when it has replayed its WAL. */
     public static boolean isIntact(ServerReport server, FailoverState state) {
-        return server.role() != Role.FAILED && server.promotable() && !server.outdated() && state.isComparable(server);
+        return server.role() != Role.FAILED
+                && !server.hangs()
+                && server.promotable()
+                && !server.outdated()
+                && state.isComparable(server);
     }
 
     private static Stream<ServerReport> intact(FailoverState state, Cluster cluster) {
@@ -409,7 +446,9 @@ public final class PrimaryDecision {
         }
         final List<ServerReport> counted = counted(state, ready);
         if (!rules.mayGrant(state.quorums(), nodes(counted))) {
-            return Optional.empty();
+            return best(state, counted, preferred)
+                    .filter(winner -> suffice(counted, winner, state, cluster))
+                    .map(winner -> state.grant(winner, cluster.nowMillis()));
         }
         final List<ServerReport> complete = decisive(state, counted, electable(counted));
         final List<ServerReport> reliable = complete.stream()
@@ -429,7 +468,9 @@ public final class PrimaryDecision {
         final Stream<ServerReport> standbys = copies(state, cluster)
                 .filter(server -> server.role() == Role.STANDBY)
                 .filter(server -> (server.promotable() && !server.outdated()) || !isReady(server, state));
-        final boolean allReady = ready.size() == electable(standbys.toList()).size();
+        final List<ServerReport> replaying = electable(standbys.toList()).stream()
+                .filter(server -> !ready.contains(server))
+                .toList();
         final int restarts = ready.stream()
                 .mapToInt(server -> restarts(server, state, cluster))
                 .max()
@@ -443,7 +484,8 @@ public final class PrimaryDecision {
                 .filter(winner -> restarts >= RESTARTS_MAX || hasAllData(winner, ready))
                 .or(() -> mostAdvanced(state, cluster, ready, preferred))
                 // One that has not replayed all of its WAL can have more.
-                .filter(winner -> allReady || isComplete(winner, state))
+                .filter(winner -> isComplete(winner, state)
+                        || replaying.stream().allMatch(server -> countsWithoutReplay(server, winner, state)))
                 .map(winner -> state.grantAlone(
                         winner,
                         cluster.nowMillis(),

@@ -8,6 +8,7 @@ import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.LeaderView.Server;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerReport.Candidacy;
 import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -76,6 +77,8 @@ final class ReportCodec {
                 .setPromoting(server.promoting())
                 .setFlushed(server.flushed().position())
                 .setOutdated(server.outdated())
+                .setReceived(StateCodec.write(server.replay().received()))
+                .setStall(write(server.replay().stall()))
                 .setColumns(server.columns());
     }
 
@@ -91,13 +94,29 @@ final class ReportCodec {
                         in.getOwnWal(),
                         UserData.valueOf(in.getUserData().name())),
                 Role.valueOf(in.getRole().name()),
-                new Candidacy(in.getPromised(), in.getReady(), in.getPromotable(), in.getPromoting()),
+                new Candidacy(
+                        in.getPromised(),
+                        in.getReady(),
+                        in.getPromotable(),
+                        in.getPromoting(),
+                        new Replay(
+                                in.hasReceived() ? StateCodec.read(in.getReceived()) : WalEnd.EMPTY,
+                                read(in.getStall()))),
                 StateCodec.read(in.getEnd()),
                 new Upstream(in.getUpstreamReceiving(), in.getUpstreamEnded()),
                 read(in.getServing()),
                 new Condition(ServerState.of(in.getState()), read(in.getObstacle())),
                 new Flushed(in.getFlushed(), in.getOutdated()),
                 in.getColumns());
+    }
+
+    /** The constants of all enums in a message need different names. */
+    private static ServerReportProto.Stall write(Stall stall) {
+        return stall == Stall.NONE ? ServerReportProto.Stall.NO_STALL : ServerReportProto.Stall.valueOf(stall.name());
+    }
+
+    private static Stall read(ServerReportProto.Stall in) {
+        return in == ServerReportProto.Stall.NO_STALL ? Stall.NONE : Stall.valueOf(in.name());
     }
 
     private static SiteReportProto.Builder write(SiteReport site) {

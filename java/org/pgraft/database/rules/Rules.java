@@ -36,6 +36,26 @@ public class Rules {
     }
 
     /**
+     * Whether a server that cannot replay its WAL counts as a report: only for a winner that has all WAL which this
+     * server can have confirmed. Its complete report could then not change the result.
+     *
+     * @param received see {@link Replay}
+     */
+    public boolean mayCountWithoutReplay(WalEnd winner, WalEnd received) {
+        return isAsAdvanced(winner, received);
+    }
+
+    /**
+     * Whether the primary may stop as planned for a standby: only after that one has replayed a new record. Otherwise
+     * it could be the only server that works.
+     *
+     * @param written end of the primary's WAL before the new record
+     */
+    public boolean mayStopFor(long replayed, long written) {
+        return replayed > written;
+    }
+
+    /**
      * Whether a server may take part in an election. An election assumes that a server has all commits that it has
      * confirmed.
      *

@@ -4,6 +4,7 @@ import java.util.Map;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -36,7 +37,7 @@ public record ServerReport(
         PRIMARY,
         /** It is in recovery. */
         STANDBY,
-        /** Its recovery has failed. In an election, it is treated like a server that does not respond. */
+        /** Its recovery has failed. It cannot win an election. */
         FAILED
     }
 
@@ -144,8 +145,9 @@ public record ServerReport(
      *     replay may be paused
      * @param promoting the epoch for which the server ends its recovery; 0 if it does not. It then no longer confirms
      *     WAL, and becomes the primary of that epoch unless it restarts
+     * @param replay what is known while it is not ready
      */
-    public record Candidacy(long promised, boolean ready, boolean promotable, long promoting) {}
+    public record Candidacy(long promised, boolean ready, boolean promotable, long promoting, Replay replay) {}
 
     /**
      * What a standby knows about the server from which it streams.
@@ -256,6 +258,25 @@ public record ServerReport(
         return candidacy.promoting();
     }
 
+    /** See {@link Candidacy}. */
+    public Replay replay() {
+        return candidacy.replay();
+    }
+
+    /** Whether its replay hangs, so that it cannot take over. */
+    public boolean hangs() {
+        return replay().stall() == Stall.HANGS;
+    }
+
+    /**
+     * Whether the server cannot replay its WAL, but knows where it ends at the latest. It cannot win an election, but
+     * can count in one; see {@link Rules#mayCountWithoutReplay}.
+     */
+    public boolean knowsEndWithoutReplay() {
+        return (role == Role.FAILED || replay().stall() != Stall.NONE)
+                && !replay().received().equals(WalEnd.EMPTY);
+    }
+
     /** Whether its files went back in time. It then neither wins an election nor counts in one. */
     public boolean outdated() {
         return flushed.outdated();
@@ -273,7 +294,7 @@ public record ServerReport(
 
     /** Whether the server itself has a problem, also if there is no primary. The others may wait for it. */
     public boolean hasOwnObstacle() {
-        return role == Role.FAILED || (ready() && !promotable());
+        return role == Role.FAILED || hangs() || (ready() && !promotable());
     }
 
     /** Returns the same report with another condition. */
@@ -289,6 +310,13 @@ public record ServerReport(
     /** Returns the same report with another fault. */
     public ServerReport withFault(Fault fault) {
         return with(serving.with(fault), condition, flushed, columns);
+    }
+
+    /** Returns the same report with another reason why replay makes no progress. */
+    public ServerReport withStall(Stall stall) {
+        final Candidacy changed =
+                new Candidacy(promised(), ready(), promotable(), promoting(), new Replay(replay().received(), stall));
+        return new ServerReport(member, data, role, changed, end, upstream, serving, condition, flushed, columns);
     }
 
     /** Returns the same report of a server whose files went back in time. */

@@ -14,6 +14,7 @@ import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -191,6 +192,9 @@ public interface PostgresServer {
     /** Whether this is a standby that can be read and replays WAL. A server can be promotable without that. */
     boolean isReplaying();
 
+    /** What it means if replay makes no progress from now on; {@link Stall#NONE} if it has nothing to do. */
+    Stall replayStall();
+
     /** Whether this is a delayed standby that receives no WAL, because it must first replay the WAL that it has. */
     boolean isDelayed();
 
@@ -283,6 +287,9 @@ public interface PostgresServer {
      * block it.
      */
     void catchUp(boolean awaited);
+
+    /** Makes a primary write and flush a record soon. Returns the end of its WAL before this record. */
+    long writeRecord();
 
     /** Allows the server to act as the primary of an epoch until a time on the boot clock. */
     void renewLease(long epoch, long untilNanos);

@@ -20,6 +20,7 @@ import org.pgraft.database.recovery.NewGeneration;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Promotion;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -171,6 +172,9 @@ final class Explainer {
         if (own.serving().fault() != Fault.NONE) {
             return new Condition(ServerState.FAILED, own.serving().fault().obstacle());
         }
+        if (own.hangs()) {
+            return new Condition(ServerState.FAILED, own.replay().stall().obstacle());
+        }
         final Condition current = withoutProblem(own, desired, state, primary);
         final Problem problem = server.problem();
         // Most problems prevent only the next start or promotion.
@@ -180,8 +184,11 @@ final class Explainer {
     }
 
     /** Warnings do not replace the description of a server that waits or has failed. Any role can cause some. */
-    Condition withWarnings(Condition current) {
+    Condition withWarnings(Condition current, ServerReport own) {
         final List<Obstacle> warnings = new ArrayList<>(server.warnings());
+        if (own.replay().stall() == Stall.WAITS) {
+            warnings.add(0, Stall.WAITS.obstacle());
+        }
         warnings.addAll(connections.warnings());
         final boolean works = current.state().works() && current.state() != ServerState.DELAYED;
         if (warnings.isEmpty() || !works || !current.isNormal()) {

@@ -225,7 +225,7 @@ final class FailoverLeader {
                         server.end().position(),
                         server.promotable() && !server.outdated(),
                         state.hasDiverged(server),
-                        server.serving().fault() != Fault.NONE,
+                        server.serving().fault() != Fault.NONE || server.hangs(),
                         server.member().priority(),
                         server.serving().lacks(),
                         server.member().address())));
@@ -372,7 +372,8 @@ final class FailoverLeader {
         }
         final ServerReport target = fresh(now).get(state.orders().successor());
         final boolean ready = target != null && target.ready() && target.promised() == state.epoch();
-        return !ready && now - lease.epochNanos() < (target == null ? reportNanos : PREPARATION_NANOS);
+        final boolean hangs = target != null && target.hangs();
+        return !ready && !hangs && now - lease.epochNanos() < (target == null ? reportNanos : PREPARATION_NANOS);
     }
 
     /** After a cutover, fewer servers can be enough for the election than the first commit shall be on. */

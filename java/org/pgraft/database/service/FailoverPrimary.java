@@ -271,7 +271,7 @@ final class FailoverPrimary {
 
     /**
      * The standby for whose replay an election would have to wait for long, for example because a user has paused it,
-     * or for ever, because its disk hangs.
+     * or for ever, because its disk or its replay hangs.
      */
     private static Optional<Integer> leastReady(
             Set<Integer> standbys, Set<Integer> counted, ServerReport own, LeaderView seen) {

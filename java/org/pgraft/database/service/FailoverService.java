@@ -108,6 +108,7 @@ public final class FailoverService {
     private final SiteLags lags = new SiteLags();
     private final StandbyFreshness freshness = new StandbyFreshness();
     private final OutageMeter outages = new OutageMeter();
+    private final ReplayWatch replay = new ReplayWatch();
     private final ClientProbe probe;
     private final Rounds rounds;
     private final ReportSender reports;
@@ -175,6 +176,7 @@ public final class FailoverService {
                 this::isLedElsewhere,
                 node -> !server.isStopping()
                         && (isBehind(node) || isAtSilentSite(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
+                new SuccessorCheck(options.rules(), () -> view, server::writeRecord),
                 server::isDrained,
                 group::transferLeadership,
                 clock);
@@ -187,7 +189,7 @@ public final class FailoverService {
                 reporter,
                 new ServerDecision(options.rules()),
                 () -> view.mayRestart() || group.isLearner(self.node()),
-                this::isBehind,
+                () -> isBehind(self.node()) || replay.isLate(),
                 this::propose,
                 clock);
         restarts = new PlannedRestarts(server, local.config(), group, this::propose);
@@ -271,8 +273,8 @@ public final class FailoverService {
             final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
             final ServerReport.Member member =
                     sites.describe(self, server.maintenance().isConfigured(), connections.results());
-            final Optional<ServerReport> own =
-                    server.report(usable ? member : member.withLowestPriority()).map(found -> found.withFault(fault));
+            final Optional<ServerReport> own = server.report(usable ? member : member.withLowestPriority())
+                    .map(found -> found.withFault(fault).withStall(replay.check(found, server.replayStall(), now)));
             if (own.isPresent()) {
                 round(own.get());
                 final boolean leads = lease.isHeld() && !server.isStopping();
@@ -321,7 +323,7 @@ public final class FailoverService {
         connections.round(seen, seen.served() && !cutovers.isBusy(), clock.nanos());
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described = own.withCondition(
-                explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state))));
+                explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state)), own));
         report(withColumns(described));
         coordinate(own);
         if (knowsServers()) {

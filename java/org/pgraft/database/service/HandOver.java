@@ -5,6 +5,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
+import java.util.stream.Collectors;
+import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.database.server.PostgresServer.Action;
@@ -15,6 +17,8 @@ import org.pgraft.node.settings.FailoverSettings;
  * Decides when the primary of this node may hand over to another server. The engine stops with the server, so another
  * node must lead the Raft group first. Otherwise writers would also wait for the election of a leader. A switchover
  * waits for that leader until it is canceled. A shutdown cannot be refused, so it waits only briefly.
+ *
+ * <p>Except in a shutdown, the standbys that are needed afterwards must first pass the {@link SuccessorCheck}.
  *
  * <p>A leader at another site renews the primary lease so late that commits can take seconds. So the poolers pause
  * before the leadership moves there.
@@ -38,6 +42,7 @@ final class HandOver {
     private final BooleanSupplier othersSuffice;
     private final BooleanSupplier ledElsewhere;
     private final IntPredicate isBehind;
+    private final SuccessorCheck check;
     private final BooleanSupplier isDrained;
     private final IntConsumer transferLeadership;
     private final BootClock clock;
@@ -63,6 +68,7 @@ final class HandOver {
             BooleanSupplier othersSuffice,
             BooleanSupplier ledElsewhere,
             IntPredicate isBehind,
+            SuccessorCheck check,
             BooleanSupplier isDrained,
             IntConsumer transferLeadership,
             BootClock clock) {
@@ -70,15 +76,27 @@ final class HandOver {
         this.othersSuffice = othersSuffice;
         this.ledElsewhere = ledElsewhere;
         this.isBehind = isBehind;
+        this.check = check;
         this.isDrained = isDrained;
         this.transferLeadership = transferLeadership;
         this.clock = clock;
     }
 
+    /** The standbys whose replay is needed after the planned stop of the primary. A restore needs none. */
+    static Set<Integer> successors(FailoverState state) {
+        final Cutover cutover = state.orders().cutover();
+        if (cutover.kind() == Cutover.Kind.UPGRADE && cutover.phase().isFrozen()) {
+            return cutover.roles().needed().stream()
+                    .filter(node -> node != cutover.roles().primary())
+                    .collect(Collectors.toSet());
+        }
+        return state.orders().successor() == 0 ? Set.of() : Set.of(state.orders().successor());
+    }
+
     /** What the primary does after the order of a switchover. */
     Action forSwitchover(FailoverState state) {
         final int wanted = state.orders().successor();
-        if (!mayBegin(state, wanted, SWITCHOVER_PATIENCE_NANOS)) {
+        if (!mayBegin(state, wanted, successors(state), SWITCHOVER_PATIENCE_NANOS)) {
             return Action.NONE;
         }
         if (ledElsewhere.getAsBoolean()) {
@@ -118,7 +136,7 @@ final class HandOver {
                 .filter(node -> node != state.primary() && !first.contains(node) && !isBehind.test(node))
                 .min(Integer::compare)
                 .orElse(ANY_MEMBER);
-        return (begun && epoch == state.epoch()) || mayBegin(state, best, 0);
+        return (begun && epoch == state.epoch()) || mayBegin(state, best, successors(state), 0);
     }
 
     private void transfer(int node, long now) {
@@ -132,7 +150,7 @@ final class HandOver {
         if (!afterShutdown || state.orders().paused() || !othersCount(state)) {
             return Action.STOP;
         }
-        return mayBegin(state, ANY_MEMBER, SHUTDOWN_PATIENCE_NANOS) ? Action.HAND_OVER : Action.NONE;
+        return mayBegin(state, ANY_MEMBER, Set.of(), SHUTDOWN_PATIENCE_NANOS) ? Action.HAND_OVER : Action.NONE;
     }
 
     /** Whether another server can be elected while this one is down. */
@@ -147,26 +165,33 @@ final class HandOver {
         begun = false;
     }
 
-    private boolean mayBegin(FailoverState state, int wanted, long patienceNanos) {
+    /** @param wanted the member that shall lead the Raft group */
+    private boolean mayBegin(FailoverState state, int wanted, Set<Integer> needed, long patienceNanos) {
         // A new leader does not know the other members at first. That must not interrupt the handover.
-        begun = (begun && epoch == state.epoch() && successor == wanted) || isReady(state, wanted, patienceNanos);
+        final boolean continues = begun && epoch == state.epoch() && successor == wanted && !check.hasFaulty(needed);
+        begun = continues || isReady(state, wanted, needed, patienceNanos);
         return begun;
     }
 
-    private boolean isReady(FailoverState state, int wanted, long patienceNanos) {
+    private boolean isReady(FailoverState state, int wanted, Set<Integer> needed, long patienceNanos) {
         final long now = clock.nanos();
         if (epoch != state.epoch() || successor != wanted) {
             epoch = state.epoch();
             successor = wanted;
             requestedNanos = now;
             transfers = 0;
+            check.forget();
         }
-        if (wanted != ANY_MEMBER && isBehind.test(wanted)) {
+        if ((wanted != ANY_MEMBER && isBehind.test(wanted)) || check.hasFaulty(needed)) {
             requestedNanos = now;
+            check.forget();
             return false;
         }
         // Otherwise no server can take over before another member, or this one, has returned.
         if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {
+            return false;
+        }
+        if (!check.haveReplayed(needed)) {
             return false;
         }
         if (ledElsewhere.getAsBoolean() || (transfers == 0 && changesSite(state, wanted))) {

@@ -74,7 +74,8 @@ public final class RestoreWatch {
 
     /** Returns the report of this server, marked if it is outdated. */
     ServerReport check(ServerReport own, FailoverState state) {
-        if (backup == Backup.UNKNOWN && (own.role() == Role.PRIMARY || (own.ready() && own.promised() > 0))) {
+        final boolean knowsEnd = (own.ready() && own.promised() > 0) || own.knowsEndWithoutReplay();
+        if (backup == Backup.UNKNOWN && (own.role() == Role.PRIMARY || knowsEnd)) {
             backup = Files.exists(label) ? Backup.YES : Backup.NO;
         }
         final ServerReport checked = known.check(own, state, rules);
@@ -90,7 +91,8 @@ public final class RestoreWatch {
                     WalEnd.lsn(required.position()),
                     required.epoch());
         }
-        return isFromBackup() && own.role() == Role.STANDBY && state.epoch() != 0 ? own.asOutdated() : checked;
+        final boolean counts = own.role() == Role.STANDBY || own.knowsEndWithoutReplay();
+        return isFromBackup() && counts && state.epoch() != 0 ? own.asOutdated() : checked;
     }
 
     /**

@@ -4,7 +4,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.IntPredicate;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
@@ -45,7 +44,7 @@ final class ServerControl {
     private final FailoverReporter reporter;
     private final ServerDecision decision;
     private final BooleanSupplier mayRestart;
-    private final IntPredicate isBehind;
+    private final BooleanSupplier isBehind;
     private final Consumer<FailoverState> propose;
     private final BootClock clock;
 
@@ -55,7 +54,7 @@ final class ServerControl {
     /**
      * @param self id of this node
      * @param mayRestart whether the leader's last answer allows this server to restart
-     * @param isBehind whether the server of a node has too much WAL left to replay
+     * @param isBehind whether the replay of this server is too far behind for a change of the primary
      * @param propose proposes the next replicated state, unless another proposal is open
      */
     ServerControl(
@@ -67,7 +66,7 @@ final class ServerControl {
             FailoverReporter reporter,
             ServerDecision decision,
             BooleanSupplier mayRestart,
-            IntPredicate isBehind,
+            BooleanSupplier isBehind,
             Consumer<FailoverState> propose,
             BootClock clock) {
         this.self = self;
@@ -138,7 +137,7 @@ final class ServerControl {
         final String upstream =
                 primaryHost.connection(current.address(), own.upstream().receiving());
         final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
-        server.catchUp(current.orders().successor() == self && isBehind.test(self));
+        server.catchUp(HandOver.successors(current).contains(self) && isBehind.getAsBoolean());
         server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
     }
 

@@ -215,7 +215,7 @@ public final class NoPrimary {
     private Optional<String> candidate() {
         return cluster.reports().values().stream()
                 .filter(server -> server.node() != state.lastPrimary() || server.outdated())
-                .filter(server -> server.role() == Role.STANDBY && server.promotable())
+                .filter(server -> server.role() == Role.STANDBY && server.promotable() && !server.hangs())
                 .filter(server -> server.member().priority() > 0 && state.isComparable(server))
                 .max(Comparator.comparing(ServerReport::end).thenComparing(server -> -server.node()))
                 .map(server -> names.apply(server.node()));
@@ -264,7 +264,7 @@ public final class NoPrimary {
                             ? Activity.OTHER_DATA.condition().obstacle()
                             : REPLACED;
         }
-        if (server.role() == Role.FAILED || (!server.condition().isNormal() && !server.promotable())) {
+        if (server.role() == Role.FAILED || server.hangs() || (!server.condition().isNormal() && !server.promotable())) {
             return server.condition().obstacle();
         }
         if (server.promotable() && server.outdated()) {

@@ -15,6 +15,8 @@ import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -31,6 +33,7 @@ import org.pgraft.worker.shmem.Headers.PgraftMaintenance;
 import org.pgraft.worker.shmem.Headers.PgraftMembership;
 import org.pgraft.worker.shmem.Headers.PgraftPeerServer;
 import org.pgraft.worker.shmem.Headers.PgraftProbeStep;
+import org.pgraft.worker.shmem.Headers.PgraftReplayStall;
 import org.pgraft.worker.shmem.Headers.PgraftServerProblem;
 import org.pgraft.worker.shmem.Headers.PgraftServerRole;
 import org.pgraft.worker.shmem.Headers.PgraftStandby;
@@ -146,7 +149,8 @@ public final class FailoverPage implements PostgresServer {
                         promised,
                         role == Role.STANDBY && read(PgraftFailover.KEPT_PROMISE) >= promised,
                         read(PgraftFailover.PROMOTABLE) != 0,
-                        role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0),
+                        role == Role.STANDBY ? read(PgraftFailover.PROMOTING) : 0,
+                        new Replay(role == Role.PRIMARY ? WalEnd.EMPTY : receivedBefore(promised), Stall.NONE)),
                 end,
                 role == Role.STANDBY
                         ? new ServerReport.Upstream(
@@ -160,6 +164,12 @@ public final class FailoverPage implements PostgresServer {
         return memory.isUnchanged(page + PgraftFailover.REPORT_SEQUENCE, sequence)
                 ? Optional.of(report)
                 : Optional.empty();
+    }
+
+    private WalEnd receivedBefore(long promised) {
+        return promised > 0 && read(PgraftFailover.RECEIVED_PROMISE) >= promised
+                ? new WalEnd(read(PgraftFailover.RECEIVED_EPOCH), received())
+                : WalEnd.EMPTY;
     }
 
     private Role role() {
@@ -203,6 +213,11 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
+    public Stall replayStall() {
+        return PgraftReplayStall.of(read(PgraftFailover.REPLAY_STALL));
+    }
+
+    @Override
     public boolean isDelayed() {
         return read(PgraftFailover.DELAYED) != 0;
     }
@@ -230,6 +245,14 @@ public final class FailoverPage implements PostgresServer {
     @Override
     public void catchUp(boolean awaited) {
         write(PgraftFailover.CATCH_UP, awaited ? 1 : 0);
+    }
+
+    @Override
+    public long writeRecord() {
+        final long end = read(PgraftFailover.WAL_END);
+        write(PgraftFailover.RECORDS_WANTED, read(PgraftFailover.RECORDS_WANTED) + 1);
+        wakeWorker.run();
+        return end;
     }
 
     @Override

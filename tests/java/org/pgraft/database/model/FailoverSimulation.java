@@ -47,6 +47,9 @@ final class FailoverSimulation extends SimulatedCluster {
     /** What has happened, with the times. */
     final List<String> history = new ArrayList<>();
 
+    /** Runs when a primary begins to shut down as planned. */
+    Runnable beforeShutdown = () -> {};
+
     private final List<SimulatedDisk> disks = new ArrayList<>();
     private final List<SimulatedMachine> machines = new ArrayList<>();
 
@@ -135,6 +138,21 @@ final class FailoverSimulation extends SimulatedCluster {
             }
         });
         return run();
+    }
+
+    /** Like {@link #run}, with an action during the first break of the clients. */
+    long runWith(Runnable action) {
+        world.at(world.now() + 11_000 * MS, () -> {
+            require(isHealthy() && !clientsWrite(), "the cluster is not idle");
+            action.run();
+        });
+        return run();
+    }
+
+    /** Whether a primary admits clients. */
+    boolean serves() {
+        final SimulatedServer primary = servers.get(state.primary());
+        return primary != null && primary.admitted && machine(primary.node).postgres.leasedEpoch() == state.epoch();
     }
 
     private void repeat(long pauseMax, Runnable action) {
@@ -263,9 +281,7 @@ final class FailoverSimulation extends SimulatedCluster {
     private boolean isHealthy() {
         final Orders orders = state.orders();
         final SimulatedServer primary = servers.get(state.primary());
-        return primary != null
-                && primary.admitted
-                && machine(primary.node).postgres.leasedEpoch() == state.epoch()
+        return serves()
                 && orders.cutover().phase().compareTo(Phase.DONE) >= 0
                 && !orders.restart().isActive()
                 && orders.successor() == 0

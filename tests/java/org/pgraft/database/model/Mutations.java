@@ -167,6 +167,26 @@ final class Mutations {
         return all;
     }
 
+    /** Needs a standby whose replay hangs. */
+    static Rules countsWithoutReplay() {
+        return new Rules() {
+            @Override
+            public boolean mayCountWithoutReplay(WalEnd winner, WalEnd received) {
+                return true;
+            }
+        };
+    }
+
+    /** Needs such a standby, too. */
+    static Rules stopsWithoutNewRecord() {
+        return new Rules() {
+            @Override
+            public boolean mayStopFor(long replayed, long written) {
+                return replayed >= written;
+            }
+        };
+    }
+
     /** The rules of upgrades and restores, which only {@link CutoverSimulation} uses. */
     static Map<String, Rules> ofCutovers() {
         return Map.of(

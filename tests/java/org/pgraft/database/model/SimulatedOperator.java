@@ -24,18 +24,27 @@ final class SimulatedOperator {
         this.cluster = cluster;
     }
 
+    /** The state that the leader proposes for an order. */
+    interface Order {
+        FailoverState next(FailoverService leader, FailoverState state) throws PgraftException;
+    }
+
     void act() {
+        give(this::next);
+    }
+
+    void give(Order order) {
         for (SimulatedMember member : cluster.world.members()) {
-            member.later(0, () -> askIfLeader(cluster.machine(member.id()).engine));
+            member.later(0, () -> askIfLeader(cluster.machine(member.id()).engine, order));
         }
     }
 
-    private void askIfLeader(SimulatedEngine engine) {
+    private void askIfLeader(SimulatedEngine engine, Order order) {
         final FailoverService service = engine.service;
         if (service.knowsServers()) {
             try {
                 final FailoverState state = service.stateOf(engine.stored().orElseThrow());
-                service.record(next(service, state), 2000 * MS);
+                service.record(order.next(service, state), 2000 * MS);
             } catch (PgraftException refused) {
                 cluster.log("refused: " + refused.getMessage());
             }
@@ -67,13 +76,13 @@ final class SimulatedOperator {
         };
     }
 
-    private FailoverState cutover(FailoverService leader, FailoverState state, String action, String... options)
+    FailoverState cutover(FailoverService leader, FailoverState state, String action, String... options)
             throws PgraftException {
         return new CutoverOrders(cluster.rules, state, leader.cluster(state), String::valueOf)
                 .next(new FailoverRequest.CutoverOrder(action, List.of(options)));
     }
 
-    private FailoverState order(FailoverService leader, FailoverState state, FailoverRequest.Kind kind, int node)
+    FailoverState order(FailoverService leader, FailoverState state, FailoverRequest.Kind kind, int node)
             throws PgraftException {
         final FailoverRequest.Order order = new FailoverRequest.Order(kind, String.valueOf(node), false);
         return state.withOrders(new OperatorRequests(cluster.rules, String::valueOf, leader::withoutPrimary)

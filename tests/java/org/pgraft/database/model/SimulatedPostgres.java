@@ -9,11 +9,13 @@ import org.pgraft.consensus.lease.LeaseSimulation;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.server.UnmanagedServer;
+import org.pgraft.shared.postgres.WalEnd;
 
 /** What {@code native/failover} does with a server. It outlives the engine, and ends when the server restarts. */
 final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenance {
@@ -138,6 +140,7 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
     /** A normal shutdown sends the complete WAL to the standbys that are connected. */
     private void shutDown() {
         final long epoch = server.end().epoch();
+        cluster.beforeShutdown.run();
         server.wal.add(epoch);
         for (SimulatedServer standby : cluster.servers.values()) {
             if (standby.follows == epoch && world.connects(standby.node, server.node)) {
@@ -152,6 +155,18 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
     public Optional<ServerReport> report(Member member) {
         inRound = true;
         return Optional.of(server.report());
+    }
+
+    @Override
+    public Stall replayStall() {
+        return server.stall();
+    }
+
+    @Override
+    public long writeRecord() {
+        final WalEnd end = server.end();
+        server.wal.add(end.epoch());
+        return end.position();
     }
 
     @Override

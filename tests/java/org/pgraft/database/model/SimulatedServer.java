@@ -8,6 +8,8 @@ import org.pgraft.database.condition.Activity;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Candidacy;
 import org.pgraft.database.rules.ServerReport.Data;
@@ -60,6 +62,9 @@ final class SimulatedServer {
 
     /** The epoch for which the server is being promoted, 0 for none. */
     long promoting;
+
+    /** The end of the replayed WAL if replay hangs; otherwise null. The server still receives and confirms WAL. */
+    WalEnd hangsAt;
 
     /** The last epoch in which a promotion has begun. A second one in the same epoch is impossible. */
     private long begun;
@@ -127,8 +132,19 @@ final class SimulatedServer {
         return role != Role.FAILED && wal.size() >= copied;
     }
 
+    /** Replay stops, if the server streams the timeline on which its WAL ends. */
+    void hang() {
+        if (role == Role.STANDBY && hangsAt == null && consistent() && follows == end().epoch()) {
+            hangsAt = end();
+        }
+    }
+
+    Stall stall() {
+        return hangsAt == null || hangsAt.equals(end()) ? Stall.NONE : Stall.HANGS;
+    }
+
     ServerReport report() {
-        return report(end());
+        return report(hangsAt != null ? hangsAt : end());
     }
 
     ServerReport report(WalEnd end) {
@@ -141,9 +157,10 @@ final class SimulatedServer {
                 role,
                 new Candidacy(
                         promised,
-                        role == Role.STANDBY && (follows == 0 || follows == promised),
+                        role == Role.STANDBY && (follows == promised || (follows == 0 && hangsAt == null)),
                         consistent(),
-                        promoting),
+                        promoting,
+                        hangsAt == null ? Replay.NONE : new Replay(end(), stall())),
                 end,
                 new Upstream(receiving, ended),
                 new Serving(firstRecord, 0, 0, admitted, standbys),
@@ -161,6 +178,7 @@ final class SimulatedServer {
             ownWal = end().hashCode();
         }
         role = Role.STANDBY;
+        hangsAt = null;
         promoting = 0;
         promised = 0;
         informed = false;

@@ -33,6 +33,7 @@ class Simulation extends SimulatedCluster {
     private static final int STEPS = 800;
     static final int STEPS_TO_RECOVER = 20_000;
     private static final int RESTORE_STEPS = 50;
+    private static final int HANG_STEPS = 20;
     private static final int PRIORITY = 100;
 
     /** Number of steps of a slow promotion, on average. */
@@ -55,6 +56,7 @@ class Simulation extends SimulatedCluster {
     private final boolean slow;
 
     private boolean watched;
+    private boolean hanging;
 
     /** How often the files of a server may still go back in time. */
     private int restores;
@@ -94,6 +96,12 @@ class Simulation extends SimulatedCluster {
         return this;
     }
 
+    /** The replay of standbys hangs from time to time, until they restart or the faults end. */
+    Simulation withHangingReplay() {
+        hanging = true;
+        return this;
+    }
+
     /** After each step, the members look for old files, and must find none. */
     Simulation watched() {
         watched = true;
@@ -108,10 +116,14 @@ class Simulation extends SimulatedCluster {
             if (watched) {
                 requireNoFalseAlarm();
             }
+            if (hanging && random.nextInt(HANG_STEPS) == 0) {
+                servers.get(1 + random.nextInt(servers.size())).hang();
+            }
             if (restores > 0 && !acknowledged.isEmpty() && random.nextInt(RESTORE_STEPS) == 0) {
                 restore(servers.get(1 + random.nextInt(candidates)));
             }
         }
+        servers.values().forEach(server -> server.hangsAt = null);
         if (conflict) {
             require(state.epoch() == 0, "a primary was elected, although two servers have different data of users");
             return 0;

@@ -65,6 +65,28 @@ final class SimulationTest {
         }
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {2, 3, 5})
+    void when_replay_hangs_on_standbys_then_no_commit_is_lost(int nodes) {
+        for (int seed = 0; seed < RUNS; seed++) {
+            new Simulation(seed, new Rules(), nodes)
+                    .withHangingReplay()
+                    .withRestores(seed % 2)
+                    .run();
+        }
+    }
+
+    @Test
+    void when_a_hanging_standby_counts_although_it_has_more_wal_then_the_simulation_detects_it() {
+        assertThrows(Violation.class, () -> {
+            for (int seed = 0; seed < 40 * RUNS; seed++) {
+                new Simulation(seed, Mutations.countsWithoutReplay(), 3)
+                        .withHangingReplay()
+                        .run();
+            }
+        });
+    }
+
     /** The other rules protect against errors that these classes cannot make, or that need a rare order of events. */
     @ParameterizedTest
     @ValueSource(

@@ -30,6 +30,7 @@ public final class ReportBuilder {
     private Upstream upstream = Upstream.NONE;
     private Serving serving = Serving.NONE;
     private long promoting;
+    private Replay replay = Replay.NONE;
     private WalEnd end = WalEnd.EMPTY;
     private OptionalLong flushed = OptionalLong.empty();
 
@@ -105,6 +106,11 @@ public final class ReportBuilder {
         return this;
     }
 
+    public ReportBuilder replay(Replay value) {
+        replay = value;
+        return this;
+    }
+
     public ReportBuilder end(WalEnd value) {
         end = value;
         return this;
@@ -125,7 +131,7 @@ public final class ReportBuilder {
                 new Member(node, "10.0.0." + node + ":5432", priority).with(site),
                 new Data(systemId, ownWal, userData),
                 role,
-                new Candidacy(promised, ready, promotable, promoting),
+                new Candidacy(promised, ready, promotable, promoting, replay),
                 end,
                 upstream,
                 serving,

@@ -7,6 +7,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
@@ -37,6 +38,16 @@ public class UnmanagedServer implements PostgresServer {
 
     @Override
     public void catchUp(boolean awaited) {}
+
+    @Override
+    public long writeRecord() {
+        throw new UnsupportedOperationException("pgraft does not control this server");
+    }
+
+    @Override
+    public Stall replayStall() {
+        return Stall.NONE;
+    }
 
     @Override
     public boolean isGuarded() {

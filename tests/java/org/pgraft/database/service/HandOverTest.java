@@ -9,17 +9,23 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.FlushedWal;
+import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Origin;
+import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.settings.FailoverSettings;
 
 /** A primary hands over when another node leads the Raft group. */
 final class HandOverTest {
+    private static final long WRITTEN = 500;
     private static final CommitQuorum ALL = new CommitQuorum(Set.of(1, 2, 3), 1);
     private static final FailoverState SITE_SWITCH = state(
             ALL, Orders.NONE.withSuccessor(3, false).with(new Sites(Map.of(2, "a", 3, "b"), Set.of(), "b", false)));
@@ -29,6 +35,8 @@ final class HandOverTest {
     private boolean ledElsewhere;
     private boolean drained;
     private int behind;
+    private long replayed = WRITTEN + 1;
+    private boolean faulty;
     private long now = 1;
 
     private HandOver handOver(boolean afterShutdown) {
@@ -37,9 +45,16 @@ final class HandOverTest {
                 () -> othersSuffice,
                 () -> ledElsewhere,
                 node -> node == behind,
+                new SuccessorCheck(new Rules(), this::view, () -> WRITTEN),
                 () -> drained,
                 transfers::add,
                 () -> now);
+    }
+
+    /** Only node 3 responds. */
+    private LeaderView view() {
+        final LeaderView.Server server = new LeaderView.Server(replayed, true, false, faulty, 100, Lacks.NONE, "");
+        return new LeaderView(0, 7, true, 0, 0, Obstacle.NONE, false, Map.of(3, server), Map.of(), FlushedWal.NONE);
     }
 
     private static FailoverState state(CommitQuorum quorum, Orders orders) {
@@ -67,6 +82,29 @@ final class HandOverTest {
         assertEquals(List.of(3), transfers);
         ledElsewhere = true;
         assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_the_successor_has_not_replayed_a_new_record_then_only_a_shutdown_begins() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        ledElsewhere = true;
+        replayed = WRITTEN;
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        assertEquals(Action.NONE, handOver(true).forSwitchover(SITE_SWITCH));
+        assertEquals(Action.HAND_OVER, handOver(true).forShutdown(state(ALL, Orders.NONE)));
+        replayed++;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_the_successor_fails_during_the_checkpoint_then_the_primary_continues() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        ledElsewhere = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+        faulty = true;
+        assertEquals(Action.NONE, handOver.forSwitchover(ordered));
     }
 
     @Test

@@ -36,6 +36,7 @@ import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.Recovery;
+import org.pgraft.database.rules.Replay;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Candidacy;
@@ -275,7 +276,7 @@ final class MessagesTest {
                 new Member(id(), text(), id()),
                 new Data(number(), number(), any(UserData.values())),
                 any(Role.values()),
-                new Candidacy(number(), flag(), flag(), number()),
+                new Candidacy(number(), flag(), flag(), number(), new Replay(end(), any(Replay.Stall.values()))),
                 end(),
                 new Upstream(flag(), number()),
                 new Serving(number(), number(), number(), flag(), standbys, any(Fault.values()), lacks()),

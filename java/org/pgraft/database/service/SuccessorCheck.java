@@ -1,0 +1,55 @@
+package org.pgraft.database.service;
+
+import java.util.Set;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.Rules;
+
+/**
+ * Lets the standbys that are needed after a planned stop of the primary show that their replay works. The primary
+ * writes a record, and waits until they have replayed it. Without a new record, a standby of an idle primary would
+ * look current although it hangs.
+ *
+ * <p>Not thread-safe; the thread of {@link FailoverService}.
+ */
+final class SuccessorCheck {
+    private static final long NOT_WRITTEN = -1;
+
+    private final Rules rules;
+    private final Supplier<LeaderView> view;
+    private final LongSupplier writeRecord;
+
+    /** The end of the WAL before the new record. */
+    private long written = NOT_WRITTEN;
+
+    /**
+     * @param view the last answer of the leader
+     * @param writeRecord see {@link org.pgraft.database.server.PostgresServer#writeRecord}
+     */
+    SuccessorCheck(Rules rules, Supplier<LeaderView> view, LongSupplier writeRecord) {
+        this.rules = rules;
+        this.view = view;
+        this.writeRecord = writeRecord;
+    }
+
+    /** The next check needs another record. */
+    void forget() {
+        written = NOT_WRITTEN;
+    }
+
+    /** Whether these standbys have replayed a record that was written since the first call. */
+    boolean haveReplayed(Set<Integer> standbys) {
+        if (written == NOT_WRITTEN && !standbys.isEmpty()) {
+            written = writeRecord.getAsLong();
+        }
+        return standbys.stream()
+                .map(view.get().servers()::get)
+                .allMatch(server -> server != null && !server.diverged() && rules.mayStopFor(server.end(), written));
+    }
+
+    /** Whether one of these standbys is known to have a fault. A new leader knows none at first. */
+    boolean hasFaulty(Set<Integer> standbys) {
+        return standbys.stream().map(view.get().servers()::get).anyMatch(server -> server != null && server.faulty());
+    }
+}

@@ -1,0 +1,142 @@
+package org.pgraft.scenarios.standby;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.sql.SQLException;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Session;
+import org.pgraft.harness.SharedFailoverCluster;
+import org.pgraft.harness.TestNode;
+import org.pgraft.scenarios.ClusterTest;
+
+/** Standbys receive WAL, but their startup process replays nothing, as after a bug in PostgreSQL. */
+final class HangingReplayTest extends ClusterTest {
+    @RegisterExtension
+    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+
+    private static final String CREATE_TABLE = "CREATE TABLE item AS SELECT generate_series(1, 1000) AS number";
+
+    @Test
+    void when_replay_hangs_then_the_doctor_reports_it_and_a_switchover_is_refused(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode first = cluster.standbys().get(0);
+        TestNode second = cluster.standbys().get(1);
+        second.rows("SELECT pg_wal_replay_pause()");
+        stopReplay(first);
+        primary.rows(CREATE_TABLE);
+        awaitReports(primary, first.name());
+
+        second.rows("SELECT pg_wal_replay_resume()");
+        stopReplay(second);
+        primary.rows("INSERT INTO item VALUES (0)");
+        awaitReports(primary, first.name() + " " + second.name());
+
+        SQLException refusal = assertThrows(SQLException.class, () -> primary.rows("SELECT pgraft_switchover()"));
+        assertTrue(refusal.getMessage().contains("does not replay its WAL"), refusal.getMessage());
+
+        // as the hint says
+        for (TestNode standby : List.of(first, second)) {
+            cluster.stop(standby, "immediate");
+            cluster.start(standby);
+            Await.until(standby + " has replayed the rows", () -> standby.number("SELECT count(*) FROM item") == 1001);
+        }
+        awaitReports(cluster.primary(), "");
+    }
+
+    @Test
+    void when_the_successor_hangs_unnoticed_then_the_primary_continues_until_it_replays(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        List<TestNode> standbys = cluster.standbys();
+        try (Session session = primary.connect()) {
+            for (TestNode standby : standbys) {
+                stopReplay(standby);
+            }
+            String successor = session.text("SELECT pgraft_switchover()");
+            awaitReports(primary, standbys.get(0).name() + " " + standbys.get(1).name());
+            session.run(CREATE_TABLE);
+
+            standbys.forEach(cluster::resume);
+            Await.until(successor + " is the primary", () -> cluster.primary().name().equals(successor));
+        }
+    }
+
+    @Test
+    void when_the_standbys_hang_after_the_check_then_the_old_primary_is_elected_again(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        List<TestNode> standbys = cluster.standbys();
+        long epoch = cluster.epoch();
+        String begun = "another server is going to take over as the primary";
+        long earlier = primary.logged(begun);
+        primary.rows(CREATE_TABLE);
+        primary.rows("CHECKPOINT");
+        // The switchover waits for its checkpoint.
+        long checkpointer = stopWhileWaiting(primary, "checkpointer", "CheckpointerMain");
+        primary.rows("SELECT pgraft_switchover()");
+        Await.until("the successor was checked", () -> primary.logged(begun) > earlier);
+
+        for (TestNode standby : standbys) {
+            stopReplay(standby);
+        }
+        primary.signal(checkpointer, "CONT");
+
+        Await.until("there is a new primary", () -> cluster.epoch() > epoch);
+        assertEquals(primary, cluster.primary());
+        assertEquals(1000, primary.number("SELECT count(*) FROM item"));
+        primary.rows("INSERT INTO item VALUES (0)");
+    }
+
+    @Test
+    void when_one_standby_hangs_and_the_primary_fails_then_the_other_one_takes_over(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode hanging = cluster.standbys().get(0);
+        TestNode working = cluster.standbys().get(1);
+        stopReplay(hanging);
+        primary.rows(CREATE_TABLE);
+        Await.until(working + " has the rows", () -> working.number("SELECT count(*) FROM item") == 1000);
+
+        cluster.kill(primary);
+
+        assertEquals(working, cluster.primary());
+        assertFalse(working.truth("SELECT pg_is_in_recovery()"));
+    }
+
+    private static void stopReplay(TestNode standby) throws InterruptedException {
+        stopWhileWaiting(standby, "startup", "RecoveryWalStream");
+    }
+
+    /** A process that waits holds no lock. Returns its id. */
+    private static long stopWhileWaiting(TestNode node, String type, String event) throws InterruptedException {
+        return Await.value(
+                "the " + type + " process of " + node + " waits",
+                () -> {
+                    long pid = node.number("SELECT pid FROM pg_stat_activity WHERE backend_type = ?", type);
+                    node.signal(pid, "STOP");
+                    if (event.equals(node.text("SELECT wait_event FROM pg_stat_activity WHERE pid = ?", pid))) {
+                        return pid;
+                    }
+                    node.signal(pid, "CONT");
+                    return null;
+                },
+                pid -> true);
+    }
+
+    /** Waits until the doctor reports the replay of exactly these members. */
+    private static void awaitReports(TestNode node, String members) throws InterruptedException {
+        Await.value("the doctor reports the replay of [" + members + "]", () -> node.text("""
+            SELECT coalesce(string_agg(member, ' ' ORDER BY member), '') FROM pgraft_doctor()
+            WHERE problem LIKE '%replay has made no progress%'
+            """), members::equals);
+    }
+}
