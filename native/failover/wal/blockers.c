@@ -76,13 +76,19 @@ cancel_transactions(void)
 #endif
 }
 
-/* The class of the event for which the startup process waits, or 0. */
+/* The class of the event for which an auxiliary process waits, or 0. */
+static uint32
+wait_class(BackendType type)
+{
+	PGPROC *process = AuxiliaryPidGetProc(pgraft_sessions_find(type));
+
+	return process != NULL ? PGRAFT_WAIT_CLASS(process) : 0;
+}
+
 static uint32
 replay_waits_for(void)
 {
-	PGPROC *startup = AuxiliaryPidGetProc(pgraft_sessions_find(B_STARTUP));
-
-	return startup != NULL ? PGRAFT_WAIT_CLASS(startup) : 0;
+	return wait_class(B_STARTUP);
 }
 
 /* After max_standby_streaming_delay, the startup process waits for sessions without a wait event. */
@@ -94,11 +100,14 @@ replay_may_wait_for_session(void)
 	return class != PG_WAIT_IO && class != PG_WAIT_LWLOCK && class != PG_WAIT_ACTIVITY && class != PG_WAIT_TIMEOUT;
 }
 
-/* Whether replay can be waiting for a session or for a disk. */
+/* Whether replay can be waiting for a session or for a disk.  It also waits for locks of the checkpointer. */
 bool
 pgraft_blockers_may_delay(void)
 {
-	return replay_may_wait_for_session() || replay_waits_for() == PG_WAIT_IO;
+	uint32 class = replay_waits_for();
+
+	return replay_may_wait_for_session() || class == PG_WAIT_IO ||
+		   (class != PG_WAIT_ACTIVITY && wait_class(B_CHECKPOINTER) == PG_WAIT_IO);
 }
 
 /* These calls fail if the process has ended. */

@@ -77,13 +77,18 @@ is_complete(XLogRecPtr replayed)
 	return received != InvalidXLogRecPtr && replayed >= received;
 }
 
-/* WAL that ends at the end of a page can end within a record. */
+/* Whether a complete record waits for replay. */
 static bool
-has_work(const PgraftFailover *failover)
+has_work(const PgraftFailover *failover, XLogRecPtr received)
 {
-	return failover->role == PGRAFT_SERVER_STANDBY && failover->received_wal > failover->wal_end &&
-		   (failover->flushed_wal > failover->wal_end || failover->received_wal % XLOG_BLCKSZ != 0) &&
-		   !pgraft_replay_is_paused() && !pgraft_delay_is_used();
+	if (failover->role != PGRAFT_SERVER_STANDBY || pgraft_replay_is_paused() || pgraft_delay_is_used())
+		return false;
+	/* After a start, the WAL receiver is started as soon as no record is left. */
+	if (received == InvalidXLogRecPtr)
+		return failover->wal_end != InvalidXLogRecPtr;
+	/* WAL that ends at the end of a page can end within a record. */
+	return failover->flushed_wal > failover->wal_end ||
+		   ((int64) received > failover->wal_end && received % XLOG_BLCKSZ != 0);
 }
 
 /*
@@ -108,7 +113,7 @@ pgraft_replay_report(void)
 	failover->received_epoch = Max(failover->timeline, (int64) timeline);
 	failover->received_promise = received == InvalidXLogRecPtr ? 0 : promised;
 	/* The search for the cause reads the state of all sessions, so it is omitted while replay advances. */
-	if (failover->wal_end != last || !has_work(failover))
+	if (failover->wal_end != last || !has_work(failover, received))
 		failover->replay_stall = PGRAFT_STALL_NONE;
 	else
 		failover->replay_stall = pgraft_blockers_may_delay() ? PGRAFT_STALL_WAITS : PGRAFT_STALL_HANGS;

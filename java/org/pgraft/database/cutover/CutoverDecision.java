@@ -17,8 +17,10 @@ import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 
 /**
@@ -339,8 +341,14 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
             if (state.lastPrimary() != roles.primary() || (phase == Phase.FLUSHING && state.primary() == 0)) {
                 return error(roles.primary(), "is no longer the primary");
             }
-            if (own.hangs() && roles.needed().contains(own.node())) {
-                return error(own.node(), "does not replay its WAL");
+            if (phase.isFrozen() && roles.needed().contains(own.node()) && own.node() != roles.primary()) {
+                // Without a primary, sessions that block replay are ended, so they are not the cause.
+                if (own.hangs() || (state.primary() == 0 && own.replay().stall() != Stall.NONE)) {
+                    return error(own.node(), "does not replay its WAL");
+                }
+                if (state.primary() != 0 && own.serving().fault() != Fault.NONE) {
+                    return error(own.node(), own.serving().fault().obstacle().cause());
+                }
             }
             if (phase == Phase.LINKING && !rules.mayCommit(state.quorums(), roles.first())) {
                 return error(roles.primary(), "other standbys count for commits than before");

@@ -18,6 +18,7 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
@@ -182,6 +183,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .sorted(Comparator.comparing((ServerReport server) -> ReplayLag.isFar(
                                 server.end().position(), primary.end().position()))
                         .thenComparing(server -> !state.isSynchronous(server.node()))
+                        .thenComparing(server -> server.replay().stall() != Stall.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE.reversed())
                         .thenComparing(server -> -server.member().priority())
                         .thenComparing(ServerReport::node))

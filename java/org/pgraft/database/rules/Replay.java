@@ -19,8 +19,8 @@ public record Replay(WalEnd received, Stall stall) {
 
     private static final String NO_PROGRESS = "replay has made no progress for " + STALL_SECONDS + " seconds";
 
-    private static final String RESTART = "stop this standby with pg_ctl stop -m immediate, and start it. Restart"
-            + " only one server at a time. If replay stops again, look for a newer minor release of PostgreSQL.";
+    private static final String RESTART = "stop this standby with pg_ctl stop -m immediate, and start it. If"
+            + " replay stops again, restart no other server, and look for a newer minor release of PostgreSQL.";
 
     /** Why replay makes no progress, although a complete record waits. A pause and a delay do not count. */
     public enum Stall {

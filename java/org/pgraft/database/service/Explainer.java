@@ -175,6 +175,9 @@ final class Explainer {
         if (own.hangs()) {
             return new Condition(ServerState.FAILED, own.replay().stall().obstacle());
         }
+        if (desired == Activity.REPLAYING && own.replay().stall() == Stall.WAITS) {
+            return new Condition(ServerState.STARTING, Stall.WAITS.obstacle());
+        }
         final Condition current = withoutProblem(own, desired, state, primary);
         final Problem problem = server.problem();
         // Most problems prevent only the next start or promotion.

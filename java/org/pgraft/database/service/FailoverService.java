@@ -176,7 +176,7 @@ public final class FailoverService {
                 this::isLedElsewhere,
                 node -> !server.isStopping()
                         && (isBehind(node) || isAtSilentSite(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
-                new SuccessorCheck(options.rules(), () -> view, server::writeRecord),
+                new SuccessorCheck(options.rules(), () -> view, server),
                 server::isDrained,
                 group::transferLeadership,
                 clock);

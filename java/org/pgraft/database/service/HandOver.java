@@ -18,7 +18,7 @@ import org.pgraft.node.settings.FailoverSettings;
  * node must lead the Raft group first. Otherwise writers would also wait for the election of a leader. A switchover
  * waits for that leader until it is canceled. A shutdown cannot be refused, so it waits only briefly.
  *
- * <p>Except in a shutdown, the standbys that are needed afterwards must first pass the {@link SuccessorCheck}.
+ * <p>The standbys that are needed afterwards must first pass the {@link SuccessorCheck}.
  *
  * <p>A leader at another site renews the primary lease so late that commits can take seconds. So the poolers pause
  * before the leadership moves there.

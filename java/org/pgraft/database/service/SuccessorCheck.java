@@ -1,15 +1,15 @@
 package org.pgraft.database.service;
 
 import java.util.Set;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Rules;
+import org.pgraft.database.server.PostgresServer;
 
 /**
  * Lets the standbys that are needed after a planned stop of the primary show that their replay works. The primary
  * writes a record, and waits until they have replayed it. Without a new record, a standby of an idle primary would
- * look current although it hangs.
+ * look current although it hangs. If somebody stops the primary, the check passes, because that cannot be refused.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -18,19 +18,16 @@ final class SuccessorCheck {
 
     private final Rules rules;
     private final Supplier<LeaderView> view;
-    private final LongSupplier writeRecord;
+    private final PostgresServer server;
 
     /** The end of the WAL before the new record. */
     private long written = NOT_WRITTEN;
 
-    /**
-     * @param view the last answer of the leader
-     * @param writeRecord see {@link org.pgraft.database.server.PostgresServer#writeRecord}
-     */
-    SuccessorCheck(Rules rules, Supplier<LeaderView> view, LongSupplier writeRecord) {
+    /** @param view the last answer of the leader */
+    SuccessorCheck(Rules rules, Supplier<LeaderView> view, PostgresServer server) {
         this.rules = rules;
         this.view = view;
-        this.writeRecord = writeRecord;
+        this.server = server;
     }
 
     /** The next check needs another record. */
@@ -40,16 +37,20 @@ final class SuccessorCheck {
 
     /** Whether these standbys have replayed a record that was written since the first call. */
     boolean haveReplayed(Set<Integer> standbys) {
-        if (written == NOT_WRITTEN && !standbys.isEmpty()) {
-            written = writeRecord.getAsLong();
+        if (standbys.isEmpty() || server.isStopping()) {
+            return true;
+        }
+        if (written == NOT_WRITTEN) {
+            written = server.writeRecord();
         }
         return standbys.stream()
                 .map(view.get().servers()::get)
-                .allMatch(server -> server != null && !server.diverged() && rules.mayStopFor(server.end(), written));
+                .allMatch(known -> known != null && !known.diverged() && rules.mayStopFor(known.end(), written));
     }
 
     /** Whether one of these standbys is known to have a fault. A new leader knows none at first. */
     boolean hasFaulty(Set<Integer> standbys) {
-        return standbys.stream().map(view.get().servers()::get).anyMatch(server -> server != null && server.faulty());
+        return !server.isStopping()
+                && standbys.stream().map(view.get().servers()::get).anyMatch(known -> known != null && known.faulty());
     }
 }

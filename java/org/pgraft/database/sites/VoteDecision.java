@@ -10,6 +10,7 @@ import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
@@ -99,7 +100,8 @@ public record VoteDecision(Rules rules, FailoverState state, Cluster cluster, Se
         }
         return candidates.stream()
                 .max(Comparator.comparing(
-                                (ServerReport server) -> server.member().priority())
+                                (ServerReport server) -> server.replay().stall() == Stall.NONE)
+                        .thenComparing(server -> server.member().priority())
                         .thenComparing(server -> -server.node()))
                 .flatMap(successor -> change(state.orders().withSuccessor(successor.node(), false)));
     }

@@ -16,6 +16,7 @@ import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.PrimaryQuorum;
+import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerDecision;
 import org.pgraft.database.rules.ServerReport;
@@ -33,7 +34,8 @@ class Simulation extends SimulatedCluster {
     private static final int STEPS = 800;
     static final int STEPS_TO_RECOVER = 20_000;
     private static final int RESTORE_STEPS = 50;
-    private static final int HANG_STEPS = 20;
+    private static final int HANG_STEPS = 10;
+    private static final int HANG_PERIODS = 4;
     private static final int PRIORITY = 100;
 
     /** Number of steps of a slow promotion, on average. */
@@ -56,7 +58,6 @@ class Simulation extends SimulatedCluster {
     private final boolean slow;
 
     private boolean watched;
-    private boolean hanging;
 
     /** How often the files of a server may still go back in time. */
     private int restores;
@@ -96,12 +97,6 @@ class Simulation extends SimulatedCluster {
         return this;
     }
 
-    /** The replay of standbys hangs from time to time, until they restart or the faults end. */
-    Simulation withHangingReplay() {
-        hanging = true;
-        return this;
-    }
-
     /** After each step, the members look for old files, and must find none. */
     Simulation watched() {
         watched = true;
@@ -116,18 +111,31 @@ class Simulation extends SimulatedCluster {
             if (watched) {
                 requireNoFalseAlarm();
             }
-            if (hanging && random.nextInt(HANG_STEPS) == 0) {
-                servers.get(1 + random.nextInt(servers.size())).hang();
-            }
             if (restores > 0 && !acknowledged.isEmpty() && random.nextInt(RESTORE_STEPS) == 0) {
                 restore(servers.get(1 + random.nextInt(candidates)));
             }
         }
-        servers.values().forEach(server -> server.hangsAt = null);
         if (conflict) {
             require(state.epoch() == 0, "a primary was elected, although two servers have different data of users");
             return 0;
         }
+        recover();
+        return acknowledged.size();
+    }
+
+    /** After a {@link #run}, the replay of standbys hangs in short periods of faults. All servers count before each. */
+    void runWithHangingReplay() {
+        for (int period = run() == 0 ? 0 : HANG_PERIODS; period > 0 && isHealthy(); period--) {
+            for (int i = 0; i < STEPS / HANG_PERIODS; i++) {
+                step(true);
+                hangReplay();
+            }
+            servers.values().forEach(server -> server.hangsAt = null);
+            recover();
+        }
+    }
+
+    private void recover() {
         if (state.orders().paused()) {
             state = state.withOrders(state.orders().withMode(Mode.ACTIVE));
         }
@@ -135,7 +143,6 @@ class Simulation extends SimulatedCluster {
             require(left > 0, "no recovery");
             step(false);
         }
-        return acknowledged.size();
     }
 
     /** Returns whether two servers have different data of users. */
@@ -171,6 +178,23 @@ class Simulation extends SimulatedCluster {
             first.userData = UserData.PRESENT;
         }
         return conflict;
+    }
+
+    /** The dangerous moment is rare, so the primary often crashes in it: only a hanging standby has a commit. */
+    private void hangReplay() {
+        final SimulatedServer standby = servers.get(1 + random.nextInt(servers.size()));
+        if (random.nextInt(HANG_STEPS) == 0) {
+            standby.hang();
+        }
+        final boolean alone = servers.values().stream()
+                .filter(server -> server.role == Role.STANDBY)
+                .allMatch(server -> server.startsWith(acknowledged) == (server == standby));
+        if (standby.stall() != Stall.NONE && alone) {
+            source(standby).ifPresent(primary -> {
+                primary.restart();
+                primary.role = Role.FAILED;
+            });
+        }
     }
 
     private void requireNoFalseAlarm() {

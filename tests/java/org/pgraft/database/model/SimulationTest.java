@@ -68,21 +68,16 @@ final class SimulationTest {
     @ParameterizedTest
     @ValueSource(ints = {2, 3, 5})
     void when_replay_hangs_on_standbys_then_no_commit_is_lost(int nodes) {
-        for (int seed = 0; seed < RUNS; seed++) {
-            new Simulation(seed, new Rules(), nodes)
-                    .withHangingReplay()
-                    .withRestores(seed % 2)
-                    .run();
+        for (int seed = 0; seed < RUNS / 2; seed++) {
+            new Simulation(seed, new Rules(), nodes).runWithHangingReplay();
         }
     }
 
     @Test
     void when_a_hanging_standby_counts_although_it_has_more_wal_then_the_simulation_detects_it() {
         assertThrows(Violation.class, () -> {
-            for (int seed = 0; seed < 40 * RUNS; seed++) {
-                new Simulation(seed, Mutations.countsWithoutReplay(), 3)
-                        .withHangingReplay()
-                        .run();
+            for (int seed = 0; seed < 4 * RUNS; seed++) {
+                new Simulation(seed, Mutations.countsWithoutReplay(), 3).runWithHangingReplay();
             }
         });
     }

@@ -21,6 +21,7 @@ import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.database.server.PostgresServer.Action;
+import org.pgraft.database.server.UnmanagedServer;
 import org.pgraft.node.settings.FailoverSettings;
 
 /** A primary hands over when another node leads the Raft group. */
@@ -37,7 +38,20 @@ final class HandOverTest {
     private int behind;
     private long replayed = WRITTEN + 1;
     private boolean faulty;
+    private boolean stopping;
     private long now = 1;
+
+    private final UnmanagedServer server = new UnmanagedServer() {
+        @Override
+        public long writeRecord() {
+            return WRITTEN;
+        }
+
+        @Override
+        public boolean isStopping() {
+            return stopping;
+        }
+    };
 
     private HandOver handOver(boolean afterShutdown) {
         return new HandOver(
@@ -45,7 +59,7 @@ final class HandOverTest {
                 () -> othersSuffice,
                 () -> ledElsewhere,
                 node -> node == behind,
-                new SuccessorCheck(new Rules(), this::view, () -> WRITTEN),
+                new SuccessorCheck(new Rules(), this::view, server),
                 () -> drained,
                 transfers::add,
                 () -> now);
@@ -53,8 +67,8 @@ final class HandOverTest {
 
     /** Only node 3 responds. */
     private LeaderView view() {
-        final LeaderView.Server server = new LeaderView.Server(replayed, true, false, faulty, 100, Lacks.NONE, "");
-        return new LeaderView(0, 7, true, 0, 0, Obstacle.NONE, false, Map.of(3, server), Map.of(), FlushedWal.NONE);
+        final LeaderView.Server known = new LeaderView.Server(replayed, true, false, faulty, 100, Lacks.NONE, "");
+        return new LeaderView(0, 7, true, 0, 0, Obstacle.NONE, false, Map.of(3, known), Map.of(), FlushedWal.NONE);
     }
 
     private static FailoverState state(CommitQuorum quorum, Orders orders) {
@@ -105,6 +119,9 @@ final class HandOverTest {
         assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
         faulty = true;
         assertEquals(Action.NONE, handOver.forSwitchover(ordered));
+        replayed = WRITTEN;
+        stopping = true;
+        assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered), "somebody stops the primary");
     }
 
     @Test
