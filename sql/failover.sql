@@ -25,10 +25,11 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_recover(text) IS
     'continue with the member that pgraft_survivors() has chosen; can lose commits; returns before its promotion';
 
-CREATE FUNCTION pgraft_failover(target text, accept_data_loss boolean DEFAULT false) RETURNS text
+CREATE FUNCTION pgraft_failover(target text, accept_data_loss boolean DEFAULT false, force boolean DEFAULT false)
+RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_failover_to'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_failover(text, boolean) IS
+COMMENT ON FUNCTION pgraft_failover(text, boolean, boolean) IS
     'make a server the primary if there is none and no server takes over by itself; returns its name';
 
 CREATE FUNCTION pgraft_failover_pause() RETURNS boolean
@@ -169,7 +170,7 @@ REVOKE ALL ON FUNCTION
     pgraft_switch_site(text),
     pgraft_survivors(),
     pgraft_recover(text),
-    pgraft_failover(text, boolean),
+    pgraft_failover(text, boolean, boolean),
     pgraft_failover_pause(),
     pgraft_failover_resume(),
     pgraft_failover_disable(),

@@ -109,7 +109,8 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_RESTART = 6,
 	PGRAFT_ORDER_RESTART_PENDING = 7,
 	PGRAFT_ORDER_CANCEL_RESTART = 8,
-	PGRAFT_ORDER_SWITCH_SITE = 9
+	PGRAFT_ORDER_SWITCH_SITE = 9,
+	PGRAFT_ORDER_FORCE_FAILOVER = 10
 } PgraftFailoverOrder;
 
 /* States of a server that C needs.  org.pgraft.database.condition.ServerState has all. */

@@ -75,6 +75,7 @@ order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool a
 	StringInfoData request;
 	PgraftResponse response;
 	char *name;
+	char *warning;
 	bool changed;
 
 	/* Operators need the orders most while a server is fenced. */
@@ -87,7 +88,10 @@ order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool a
 	response = pgraft_call(&request, PGRAFT_CALL_WRITE);
 	changed = pgraft_wire_get_u8(&response) != 0;
 	name = pgraft_wire_get_text(&response);
+	warning = pgraft_wire_get_text(&response);
 	pgraft_wire_close(&response);
+	if (warning[0] != '\0')
+		ereport(WARNING, (errmsg_internal("%s", warning)));
 	if (server != NULL)
 		*server = cstring_to_text(name);
 	return changed;
@@ -123,7 +127,9 @@ pgraft_failover_to(PG_FUNCTION_ARGS)
 	text *successor;
 
 	pgraft_not_null(fcinfo, 1, "accept_data_loss");
-	(void) order("pgraft_failover()", PGRAFT_ORDER_FAILOVER, target, PG_GETARG_BOOL(1), &successor);
+	pgraft_not_null(fcinfo, 2, "force");
+	(void) order("pgraft_failover()", PG_GETARG_BOOL(2) ? PGRAFT_ORDER_FORCE_FAILOVER : PGRAFT_ORDER_FAILOVER, target,
+				 PG_GETARG_BOOL(1), &successor);
 	PG_RETURN_TEXT_P(successor);
 }
 

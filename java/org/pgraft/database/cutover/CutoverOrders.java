@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.database.orders.LeastLoss;
 import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
@@ -224,12 +226,34 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         if (source != 0 && !checking.contains(source)) {
             throw refused(server(source) + " does not respond", "Name another server with --server.");
         }
-        final Cutover cutover = prepare(Kind.RESTORE, options, alone(source), checking);
+        final Cutover cutover =
+                prepare(Kind.RESTORE, options, alone(source), checking).with(otherCopies());
         return cutover.with(NewData.replacing(cluster.reports().values().stream()
                 .filter(server -> state.lastEpoch() != 0 && state.isCopy(server) && state.contains(server))
                 .map(ServerReport::end)
                 .max(Comparator.naturalOrder())
                 .orElse(WalEnd.EMPTY)));
+    }
+
+    /** Without a primary, nobody archives the last WAL, so members can have commits that the archive lacks. */
+    private List<Finding> otherCopies() {
+        if (hasPrimary()) {
+            return List.of();
+        }
+        final Stream<Finding> silent = cluster.members().stream()
+                .filter(node -> !cluster.reports().containsKey(node))
+                .sorted()
+                .map(node -> new Finding(
+                        node, Finding.Level.WARNING, "does not respond, and may have WAL that the archive lacks", ""));
+        final Stream<Finding> best = new LeastLoss(rules, state, cluster, names)
+                .mostAdvanced().stream()
+                        .map(server -> new Finding(
+                                server.node(),
+                                Finding.Level.WARNING,
+                                "has the WAL up to " + WalEnd.lsn(server.knownEnd().position()) + " on timeline "
+                                        + server.end().epoch(),
+                                "If the recovery ends earlier, do not restore, and follow the hint of pgraft doctor."));
+        return Stream.concat(best, silent).toList();
     }
 
     /** The last primary, unless another server lacks less. A server without the data does not know what it lacks. */

@@ -56,7 +56,7 @@ public record ArchiveReader(Path data, String text) {
         }
     }
 
-    private Answer fetch(String name, Path temporary) throws IOException, InterruptedException {
+    Answer fetch(String name, Path temporary) throws IOException, InterruptedException {
         final Path target = data.resolve(temporary);
         Files.createDirectories(target.getParent());
         Files.deleteIfExists(target);

@@ -1,6 +1,5 @@
 package org.pgraft.database.orders;
 
-import java.util.Comparator;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
@@ -120,12 +119,10 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
         if (cluster.reports().containsKey(node)) {
             return "Retry when another server is the primary. Run pgraft status to see what is missing.";
         }
-        return "Start it, and wait for a primary. If it is lost for good, first "
-                + copiesExcept(node).stream()
-                        .filter(server -> rules.mayLead(server.member().priority()))
-                        .max(Comparator.comparing(ServerReport::end))
-                        .map(best -> "give up these commits: pgraft failover " + names.apply(best.node())
+        return "Start it, and wait for a primary. "
+                + new LeastLoss(rules, state, cluster, names)
+                        .advice(best -> "If it is lost for good, first give up these commits: pgraft failover " + best
                                 + " --accept-data-loss")
-                        .orElse("start another server with data, or restore a backup.");
+                        .orElse("If it is lost for good, first start another server with data, or restore a backup.");
     }
 }

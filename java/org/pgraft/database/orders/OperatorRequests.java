@@ -25,6 +25,7 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.node.protocol.FailoverRequest.Kind;
 import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
@@ -46,8 +47,14 @@ public final class OperatorRequests {
      * An accepted order.
      *
      * @param node the server that the order names or that was chosen, 0 for none
+     * @param warning what the operator must know about it; empty for nothing
      */
-    public record Accepted(Orders orders, int node) {}
+    public record Accepted(Orders orders, int node, String warning) {
+        /** An order without a warning. */
+        public Accepted(Orders orders, int node) {
+            this(orders, node, "");
+        }
+    }
 
     /**
      * @param names the names of the nodes
@@ -81,7 +88,7 @@ public final class OperatorRequests {
             case DISABLE -> new Accepted(withoutPlans(orders.withMode(Mode.DISABLED)), 0);
             case SWITCHOVER -> switchover(order.server(), state, cluster);
             case SWITCH_SITE -> throw new IllegalArgumentException("SiteSwitch checks this order");
-            case FAILOVER -> failover(member(order.server(), cluster, names), order.acceptLoss(), state, cluster);
+            case FAILOVER, FORCE_FAILOVER -> failover(order, state, cluster);
             case COPY -> copy(member(order.server(), cluster, names), state, cluster);
             case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
             case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
@@ -218,8 +225,8 @@ public final class OperatorRequests {
 
     /* ---------- failover ---------- */
 
-    private Accepted failover(int node, boolean acceptLoss, FailoverState state, Cluster cluster)
-            throws PgraftException {
+    private Accepted failover(Order order, FailoverState state, Cluster cluster) throws PgraftException {
+        final int node = member(order.server(), cluster, names);
         final String name = names.apply(node);
         final ServerReport target = cluster.reports().get(node);
         if (state.epoch() == 0) {
@@ -270,12 +277,40 @@ public final class OperatorRequests {
                     "It has pgraft.failover_priority 0.",
                     "Set a higher value and restart the server, or choose another one.");
         }
-        if (!acceptLoss) {
-            requireSafe(target, state, cluster);
+        final LeastLoss loss = new LeastLoss(rules, state, cluster, names);
+        if (!order.acceptLoss()) {
+            requireSafe(target, state, cluster, loss);
+        } else if (order.kind() != Kind.FORCE_FAILOVER) {
+            requireLeastLoss(target, loss);
         }
-        final Orders orders = state.orders().withSuccessor(node, acceptLoss);
+        final Orders orders = state.orders().withSuccessor(node, order.acceptLoss());
+        final String warning =
+                order.acceptLoss() ? loss.unanswered(target, false).orElse("") : "";
         // The operator has decided that no other site has taken over.
-        return new Accepted(orders.with(orders.sites().withWaived(true)), node);
+        return new Accepted(orders.with(orders.sites().withWaived(true)), node, warning);
+    }
+
+    /** The operator accepts the loss of what the missing servers have, and may not know of other copies. */
+    private void requireLeastLoss(ServerReport target, LeastLoss loss) throws PgraftException {
+        final String server = "server \"" + names.apply(target.node()) + "\"";
+        final Optional<Obstacle> better = loss.betterThan(target);
+        if (better.isPresent()) {
+            throw refused(
+                    server + " lacks commits that can still be saved",
+                    "Another copy exists: " + better.get().cause()
+                            + loss.unanswered(target, false)
+                                    .map(clause -> "; " + clause)
+                                    .orElse("")
+                            + ".",
+                    better.get().hint() + " To lose them nevertheless, add --force, or force => true.");
+        }
+        if (loss.isAsking(target)) {
+            throw new PgraftException(
+                    SqlState.NOT_ACCEPTED,
+                    server + " is asking the WAL archive for later commits",
+                    "",
+                    "Retry in a few seconds.");
+        }
     }
 
     /** No election has begun then, so the state still names the last primary. */
@@ -287,10 +322,11 @@ public final class OperatorRequests {
     }
 
     /** Without the acceptance of a loss, only a server with all acknowledged commits may become the primary. */
-    private void requireSafe(ServerReport target, FailoverState state, Cluster cluster) throws PgraftException {
+    private void requireSafe(ServerReport target, FailoverState state, Cluster cluster, LeastLoss loss)
+            throws PgraftException {
         final String name = names.apply(target.node());
-        final String accept =
-                "If the others are lost, run SELECT pgraft_failover('" + name + "', accept_data_loss => true).";
+        final String accept = loss.advice(best -> "If the others are lost, run " + LeastLoss.statement(best))
+                .orElseThrow();
         if (target.outdated()) {
             throw refused(
                     "server \"" + name + "\" may lack acknowledged commits",

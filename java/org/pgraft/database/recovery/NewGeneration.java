@@ -23,7 +23,7 @@ public record NewGeneration(Rules rules) {
      * The old generation can still elect primaries. With this gap, both use different files in a shared WAL archive for
      * as many elections. Each skipped number costs a history file.
      */
-    static final int TIMELINES_SKIPPED = 20;
+    public static final int TIMELINES_SKIPPED = 20;
 
     /**
      * Returns the first state.

@@ -22,12 +22,14 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Kind;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.identity.ClusterGeneration;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.proto.PeerProtos.RecoverProto;
+import org.pgraft.node.proto.PeerProtos.SurveyProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
@@ -39,6 +41,7 @@ import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.HostPort;
+import org.pgraft.shared.postgres.WalEnd;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.LogPosition;
 import org.pgraft.store.MemberRecord;
@@ -64,6 +67,9 @@ public final class RecoveryService {
     /** A member that does not respond at all within this time is lost. */
     private static final long CONTACT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+    /** This node and then the others wait for the WAL archive, each for this fraction of the session's time. */
+    private static final int ARCHIVE_SHARE = 4;
+
     /** No member has left this generation, so none keeps its data. */
     private static final long UNKNOWN_GENERATION = -1;
 
@@ -85,6 +91,12 @@ public final class RecoveryService {
         List<Set<Integer>> configurations();
 
         ServerReport server() throws PgraftException;
+
+        /** Whether the server has replayed all of its WAL, and does not delay that. */
+        boolean hasReplayed();
+
+        /** What the WAL archive has after this end. Blocks for at most this time. */
+        ArchivedWal archived(WalEnd end, FailoverState state, long limitNanos);
 
         /** Restarts the engine after the pending responses were sent. */
         void restart();
@@ -148,18 +160,20 @@ public final class RecoveryService {
 
     private ByteBuffer coordinate(String accepted, long deadlineNanos) throws PgraftException {
         final long patienceNanos = deadlineNanos - clock.nanos();
+        // The archive must not prevent a recovery. It does not change the choice, so the order does not ask it again.
+        final long archiveNanos = accepted.isEmpty() ? patienceNanos / ARCHIVE_SHARE : 0;
         final CompletableFuture<Copy> read = new CompletableFuture<>();
         final Survivor own = Survivor.decode(result(backups.work(() -> {
                     askedNanos = clock.nanos();
                     read.complete(copy());
-                    return Responses.ok(survivor(read.join()).encode());
+                    return Responses.ok(survivor(read.join(), archiveNanos).encode());
                 })
                 .join()));
         final Copy copy = read.join();
-        final Map<Integer, Survivor> found = others(copy, deadlineNanos);
+        final Map<Integer, Survivor> found = others(copy, archiveNanos, deadlineNanos);
         found.put(self, own);
-        final Survivors survivors = new Survivors(
-                copy.members().keySet(), found, copy.state().orders().sites(), copy::nameOf);
+        final Survivors survivors =
+                new Survivors(new Rules(), copy.members().keySet(), found, copy.state(), copy::nameOf);
         final int founder = survivors.founder().node();
         if (!accepted.isEmpty()) {
             if (!accepted.equals(copy.nameOf(founder))) {
@@ -180,7 +194,7 @@ public final class RecoveryService {
     }
 
     /** A large store takes long to copy. So a first call tells members that are lost from those that are slow. */
-    private Map<Integer, Survivor> others(Copy copy, long deadlineNanos) throws PgraftException {
+    private Map<Integer, Survivor> others(Copy copy, long archiveNanos, long deadlineNanos) throws PgraftException {
         final Map<Integer, CompletableFuture<byte[]>> contacts = new HashMap<>();
         copy.members().keySet().stream()
                 .filter(other -> other != self)
@@ -191,7 +205,9 @@ public final class RecoveryService {
         final Map<Integer, CompletableFuture<byte[]>> calls = new HashMap<>();
         for (int other : contacts.keySet()) {
             if (responds(contacts.get(other), copy.nameOf(other))) {
-                calls.put(other, call(copy, other, Kind.SURVIVOR, ByteBuffer.allocate(0), deadlineNanos));
+                final ByteBuffer survey =
+                        Messages.encode(SurveyProto.newBuilder().setArchiveNanos(archiveNanos));
+                calls.put(other, call(copy, other, Kind.SURVIVOR, survey, deadlineNanos));
             }
         }
         final Map<Integer, Survivor> found = new HashMap<>();
@@ -272,17 +288,19 @@ public final class RecoveryService {
         if (!identity.identity().member()) {
             return CompletableFuture.completedFuture(Answer.refused("the server is not a member"));
         }
-        return (message.kind() == Kind.RECOVER ? found(message.body()) : backups.work(this::describe))
+        final ByteBuffer body = message.body();
+        return (message.kind() == Kind.RECOVER ? found(body) : backups.work(() -> describe(body)))
                 .thenApply(response -> new Answer(Verdict.ANSWERED, response));
     }
 
     /** A member that has a leader ends the recovery anyway, and needs no copy. */
-    private ByteBuffer describe() throws PgraftException, IOException {
+    private ByteBuffer describe(ByteBuffer survey) throws PgraftException, IOException {
         if (node.hasLeader()) {
             throw Survivors.notNeeded();
         }
         askedNanos = clock.nanos();
-        return Responses.ok(survivor(copy()).encode());
+        final SurveyProto in = Messages.decode(survey, SurveyProto.parser(), "question for a survivor");
+        return Responses.ok(survivor(copy(), in.getArchiveNanos()).encode());
     }
 
     private Copy copy() throws PgraftException, IOException {
@@ -303,8 +321,14 @@ public final class RecoveryService {
         }
     }
 
-    private Survivor survivor(Copy copy) throws PgraftException {
+    private Survivor survivor(Copy copy, long archiveNanos) throws PgraftException {
+        // In the other order, the end of the WAL could be from before the end of the replay.
+        final boolean replayed = node.hasReplayed();
         final ServerReport server = node.server();
+        final WalEnd wal = Survivor.walOf(server, copy.state());
+        final String obstacle =
+                copy.members().containsKey(self) ? Survivor.obstacleOf(server, copy.state()) : "is not a member";
+        final boolean asks = archiveNanos > 0 && obstacle.isEmpty() && !node.hasLeader();
         return new Survivor(
                 self,
                 node.hasLeader(),
@@ -312,22 +336,20 @@ public final class RecoveryService {
                 node.configurations(),
                 copy.log(),
                 copy.revision(),
-                Survivor.walOf(server, copy.state()),
+                wal,
                 Math.max(copy.state().epoch(), server.promised()),
-                copy.members().containsKey(self) ? Survivor.obstacleOf(server, copy.state()) : "is not a member");
+                obstacle,
+                Survivor.isRecovered(server, copy.state(), copy.current()),
+                replayed,
+                asks ? node.archived(wal, copy.state(), archiveNanos) : ArchivedWal.NOTHING);
     }
 
     private CompletableFuture<ByteBuffer> found(ByteBuffer order) {
         return backups.work(() -> {
             final RecoverProto in = Messages.decode(order, RecoverProto.parser(), "order to recover");
             final Copy copy = copy();
-            final Survivor own = survivor(copy);
-            new Survivors(
-                            own.members(),
-                            Map.of(self, own),
-                            copy.state().orders().sites(),
-                            copy::nameOf)
-                    .founder();
+            final Survivor own = survivor(copy, 0);
+            new Survivors(new Rules(), own.members(), Map.of(self, own), copy.state(), copy::nameOf).founder();
             final long previous = identity.identity().generation().current();
             final FailoverState first = new NewGeneration(new Rules())
                     .begin(

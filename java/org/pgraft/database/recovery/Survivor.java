@@ -3,6 +3,7 @@ package org.pgraft.database.recovery;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Set;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.proto.PeerProtos.MemberIdsProto;
@@ -23,6 +24,9 @@ import org.pgraft.store.LogPosition;
  * @param wal the end of its WAL; {@link WalEnd#EMPTY} if it has no data of the cluster
  * @param epoch the latest epoch that it knows
  * @param obstacle why its server cannot become the primary, as a clause; empty if it can
+ * @param recovered whether its WAL continues the last recovery
+ * @param replayed whether it has replayed its WAL. Otherwise it can have more
+ * @param archived what the WAL archive has after its WAL
  */
 public record Survivor(
         int node,
@@ -33,14 +37,25 @@ public record Survivor(
         long revision,
         WalEnd wal,
         long epoch,
-        String obstacle) {
+        String obstacle,
+        boolean recovered,
+        boolean replayed,
+        ArchivedWal archived) {
     /** The WAL that a server has. A standby may not have replayed all of it. */
     public static WalEnd walOf(ServerReport server, FailoverState state) {
         return state.epoch() == 0 || server.member().isWitness() || !state.isComparable(server)
                 ? WalEnd.EMPTY
-                : new WalEnd(
-                        server.end().epoch(),
-                        Math.max(server.end().position(), server.flushed().position()));
+                : server.knownEnd();
+    }
+
+    /**
+     * See {@link #recovered}.
+     *
+     * @param current whether the state belongs to the present generation
+     */
+    public static boolean isRecovered(ServerReport server, FailoverState state, boolean current) {
+        final long first = state.orders().recovery().epoch();
+        return current && first != 0 && walOf(server, state).epoch() >= first;
     }
 
     /** See {@link #obstacle}. */
@@ -67,7 +82,10 @@ public record Survivor(
                 .setTimeline(wal.epoch())
                 .setPosition(wal.position())
                 .setEpoch(epoch)
-                .setObstacle(obstacle);
+                .setObstacle(obstacle)
+                .setRecovered(recovered)
+                .setReplayed(replayed)
+                .setArchived(archived.write());
         configurations.forEach(
                 voters -> out.addConfigurations(MemberIdsProto.newBuilder().addAllNodes(voters)));
         return Messages.encode(out);
@@ -87,6 +105,9 @@ public record Survivor(
                 in.getRevision(),
                 new WalEnd(in.getTimeline(), in.getPosition()),
                 in.getEpoch(),
-                in.getObstacle());
+                in.getObstacle(),
+                in.getRecovered(),
+                in.getReplayed(),
+                ArchivedWal.read(in.getArchived()));
     }
 }

@@ -7,6 +7,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.rules.ArchivedWal;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Row;
@@ -18,9 +23,15 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * @param members the ids of all members
  * @param found the members that have responded. A server with an empty directory is not one of them
+ * @param state the last one that the asking member knows
  * @param names the names of the nodes
  */
-public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Sites sites, IntFunction<String> names) {
+public record Survivors(
+        Rules rules,
+        Set<Integer> members,
+        Map<Integer, Survivor> found,
+        FailoverState state,
+        IntFunction<String> names) {
     private static final Comparator<Survivor> LOG = Comparator.comparingLong(
                     (Survivor survivor) -> survivor.log().term())
             .thenComparingLong(survivor -> survivor.log().index());
@@ -37,7 +48,11 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
         requireAllAsked();
         return found.values().stream()
                 .filter(survivor -> survivor.obstacle().isEmpty())
-                .max(Comparator.comparing(Survivor::wal).thenComparing(LOG).thenComparing(each -> -each.node()))
+                .max(byCountedWal()
+                        .thenComparing(each -> state.contains(each.wal()))
+                        .thenComparing(Survivor::wal)
+                        .thenComparing(LOG)
+                        .thenComparing(each -> -each.node()))
                 .orElseThrow(() -> new PgraftException(
                         SqlState.WRONG_STATE,
                         "no survivor can become the primary",
@@ -47,6 +62,17 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
                                 .collect(Collectors.joining(" ")),
                         "Start a server that has the data. If its pgraft.failover_priority is 0, set a higher value,"
                                 + " and restart it."));
+    }
+
+    /**
+     * WAL of an abandoned branch does not count. An old generation can have reached a later timeline than the recovery
+     * that has ended it. Otherwise, a timeline that the state does not know yet is later than all that it knows.
+     */
+    private Comparator<Survivor> byCountedWal() {
+        return Comparator.comparing(Survivor::recovered)
+                .thenComparing(each -> each.wal().epoch() > state.lastEpoch()
+                        ? each.wal()
+                        : new WalEnd(0, rules.countedWal(state, each.wal())));
     }
 
     static PgraftException notNeeded() {
@@ -101,7 +127,7 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
         final Survivor survivor = found.get(node);
         final Row row = new Row()
                 .value("name", names.apply(node))
-                .text("site", sites.of(node))
+                .text("site", state.orders().sites().of(node))
                 .value("state", survivor == null ? "lost" : node == founder.node() ? "chosen" : "survivor");
         if (survivor == null) {
             return row;
@@ -111,23 +137,39 @@ public record Survivors(Set<Integer> members, Map<Integer, Survivor> found, Site
                     .value("lsn", WalEnd.lsn(survivor.wal().position()));
         }
         return row.value("revision", survivor.revision())
-                .text("warning", node == founder.node() ? unprotected(node) : loses(survivor, founder));
+                .text("warning", node == founder.node() ? risks(founder) : loses(survivor, founder));
+    }
+
+    private String risks(Survivor founder) {
+        final String archive = founder.archived().kind() == ArchivedWal.Kind.SILENT
+                ? "the WAL archive has not answered, and may have more WAL"
+                : founder.archived()
+                        .ahead(names.apply(founder.node()))
+                        .map(Obstacle::text)
+                        .orElse("");
+        return Stream.of(unprotected(founder.node()), archive)
+                .filter(text -> !text.isEmpty())
+                .collect(Collectors.joining("; "));
     }
 
     /** What only this survivor has. */
-    private static String loses(Survivor survivor, Survivor founder) {
+    private String loses(Survivor survivor, Survivor founder) {
         final List<String> warnings = new ArrayList<>();
-        if (survivor.wal().compareTo(founder.wal()) > 0) {
-            warnings.add("has more WAL, but " + survivor.obstacle());
-        }
         if (survivor.revision() > founder.revision()) {
             warnings.add("has later changes of keys, which are lost");
+        }
+        if (byCountedWal().compare(survivor, founder) > 0) {
+            warnings.add("has more WAL, but " + survivor.obstacle() + ". To keep it, correct this, restart "
+                    + names.apply(survivor.node()) + ", and repeat the command");
+        } else if (!survivor.replayed() && !survivor.wal().equals(WalEnd.EMPTY)) {
+            warnings.add("may have more WAL than it has replayed. Wait, or end its delay, and repeat the command");
         }
         return String.join("; ", warnings);
     }
 
     /** See {@code ColdStart}: other sites ask a majority of this one, unless it is read-only. */
     private String unprotected(int founder) {
+        final Sites sites = state.orders().sites();
         final String site = sites.of(founder);
         final Set<Integer> there = sites.members(site);
         final String result = ", so the lost members can elect a primary after their next start without asking it";

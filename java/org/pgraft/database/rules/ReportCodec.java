@@ -79,6 +79,7 @@ final class ReportCodec {
                 .setOutdated(server.outdated())
                 .setReceived(StateCodec.write(server.replay().received()))
                 .setStall(write(server.replay().stall()))
+                .setArchived(server.flushed().archived().write())
                 .setColumns(server.columns());
     }
 
@@ -106,7 +107,7 @@ final class ReportCodec {
                 new Upstream(in.getUpstreamReceiving(), in.getUpstreamEnded()),
                 read(in.getServing()),
                 new Condition(ServerState.of(in.getState()), read(in.getObstacle())),
-                new Flushed(in.getFlushed(), in.getOutdated()),
+                new Flushed(in.getFlushed(), in.getOutdated(), ArchivedWal.read(in.getArchived())),
                 in.getColumns());
     }
 

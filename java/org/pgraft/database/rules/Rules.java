@@ -170,6 +170,22 @@ public class Rules {
         return recorded.stream().noneMatch(quorum -> quorum.servers().contains(server));
     }
 
+    /**
+     * How much of a log counts before a loss is accepted: the part that the last primary had, too. The rest belongs to
+     * an abandoned branch.
+     */
+    public long countedWal(FailoverState state, WalEnd end) {
+        return state.commonWith(end);
+    }
+
+    /**
+     * Whether an operator who accepts a loss may choose a server: only if no other member that responds has more WAL,
+     * whether that one can be elected or not. See {@link #countedWal}.
+     */
+    public boolean losesLeast(long chosen, long other) {
+        return chosen >= other;
+    }
+
     /** Whether enough members of another site have reported to show that it has not taken over. */
     public boolean mayElectAfterColdStart(int members, long reporting) {
         return reporting > members / 2;

@@ -215,8 +215,14 @@ public record ServerReport(
      *
      * @param position the end of a record that it has flushed. A standby may not have replayed it yet
      * @param outdated whether the server lacks WAL that it had flushed, or may lack it; see {@link FlushedWal}
+     * @param archived what the WAL archive has after it. The server asks only while there is no primary
      */
-    public record Flushed(long position, boolean outdated) {}
+    public record Flushed(long position, boolean outdated, ArchivedWal archived) {
+        /** The WAL of a server without an archive. */
+        public Flushed(long position, boolean outdated) {
+            this(position, outdated, ArchivedWal.NOTHING);
+        }
+    }
 
     /** Id of the server's node. */
     public int node() {
@@ -287,6 +293,11 @@ public record ServerReport(
         return new WalEnd(end.epoch(), flushed.position());
     }
 
+    /** The end of the WAL that it is known to have. A standby may not have replayed all of it. */
+    public WalEnd knownEnd() {
+        return new WalEnd(end.epoch(), Math.max(end.position(), flushed.position()));
+    }
+
     /** Whether the server is the primary of an epoch. */
     public boolean leads(long epoch) {
         return role == Role.PRIMARY && end.epoch() == epoch;
@@ -321,7 +332,12 @@ public record ServerReport(
 
     /** Returns the same report of a server whose files went back in time. */
     public ServerReport asOutdated() {
-        return with(serving, condition, new Flushed(flushed.position(), true), columns);
+        return with(serving, condition, new Flushed(flushed.position(), true, flushed.archived()), columns);
+    }
+
+    /** Returns the same report with the answer of the WAL archive. */
+    public ServerReport with(ArchivedWal archived) {
+        return with(serving, condition, new Flushed(flushed.position(), flushed.outdated(), archived), columns);
     }
 
     /** The engine adds its findings to these parts. Only the server knows the others. */

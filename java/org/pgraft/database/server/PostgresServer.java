@@ -198,6 +198,9 @@ public interface PostgresServer {
     /** Whether this is a delayed standby that receives no WAL, because it must first replay the WAL that it has. */
     boolean isDelayed();
 
+    /** Whether replay has reached the end of the WAL since the start. Until then, this end is unknown. */
+    boolean hasReplayed();
+
     /** Sets the position after which a delayed standby removes its WAL, see {@link FailoverState#fork}. */
     void fork(WalEnd fork);
 

@@ -16,6 +16,7 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.datadir.ArchivedTimelines;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.recovery.NewGeneration;
@@ -324,7 +325,7 @@ public final class FailoverService {
         final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
         final ServerReport described = own.withCondition(
                 explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state)), own));
-        report(withColumns(described));
+        report(withColumns(described).with(archive.ahead(own, state, seen.served(), clock.nanos())));
         coordinate(own);
         if (knowsServers()) {
             leader.servers(state, group.members(), group::silence);

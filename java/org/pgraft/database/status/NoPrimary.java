@@ -3,19 +3,19 @@ package org.pgraft.database.status;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.orders.OperatorRequests;
+import org.pgraft.database.orders.LeastLoss;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.ElectionResult;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.UserData;
@@ -38,11 +38,13 @@ public final class NoPrimary {
     private final FailoverState state;
     private final Cluster cluster;
     private final IntFunction<String> names;
+    private final LeastLoss loss;
 
     private NoPrimary(FailoverState state, Cluster cluster, IntFunction<String> names) {
         this.state = state;
         this.cluster = cluster;
         this.names = names;
+        this.loss = new LeastLoss(new Rules(), state, cluster, names);
     }
 
     /**
@@ -104,7 +106,9 @@ public final class NoPrimary {
     }
 
     private Obstacle shutDown() {
-        final String alternative = candidate()
+        final String alternative = loss.candidate()
+                .filter(server -> server.node() != state.lastPrimary())
+                .map(server -> names.apply(server.node()))
                 .map(name -> "To make another server the primary instead, run SELECT pgraft_failover('" + name + "').")
                 .orElse("");
         return new Obstacle(
@@ -160,7 +164,7 @@ public final class NoPrimary {
                 waitingFor(missing) + (lossless ? "" : "; the others may lack more than pgraft.max_failover_lag"),
                 sentences(
                         hint(missing, needed),
-                        candidate().map(name -> acceptLoss(missing, name)).orElseGet(this::withoutCandidate)));
+                        loss.advice(name -> acceptLoss(missing, name)).orElseGet(this::withoutCandidate)));
     }
 
     /** Whether a server takes part in the election as soon as it has replayed its WAL. */
@@ -180,7 +184,7 @@ public final class NoPrimary {
     }
 
     private String acceptLoss(List<Integer> missing, String candidate) {
-        final String order = "SELECT pgraft_failover('" + candidate + "', accept_data_loss => true).";
+        final String order = LeastLoss.statement(candidate);
         if (missing.stream().map(cluster.reports()::get).anyMatch(server -> server != null && server.outdated())) {
             return "Otherwise, acknowledged commits may be lost. To continue without them: " + order;
         }
@@ -202,23 +206,10 @@ public final class NoPrimary {
     private String anotherPrimary() {
         return state.orders().mode() == Orders.Mode.PAUSED
                 ? "To let another server take over, run SELECT pgraft_failover_resume()."
-                : candidate()
-                        .map(name -> "Failover was disabled, so it may run without pgraft. If it is lost for good, run"
-                                + " SELECT pgraft_failover('"
-                                + name + "', accept_data_loss => true). This can lose commits.")
+                : loss.advice(name -> "If it is lost for good, run " + LeastLoss.statement(name)
+                                + " This can lose commits.")
+                        .map(advice -> "Failover was disabled, so it may run without pgraft. " + advice)
                         .orElse("");
-    }
-
-    /**
-     * The server that would lose the fewest commits if an operator makes it the primary. See {@link OperatorRequests}.
-     */
-    private Optional<String> candidate() {
-        return cluster.reports().values().stream()
-                .filter(server -> server.node() != state.lastPrimary() || server.outdated())
-                .filter(server -> server.role() == Role.STANDBY && server.promotable() && !server.hangs())
-                .filter(server -> server.member().priority() > 0 && state.isComparable(server))
-                .max(Comparator.comparing(ServerReport::end).thenComparing(server -> -server.node()))
-                .map(server -> names.apply(server.node()));
     }
 
     /* ---------- missing servers ---------- */

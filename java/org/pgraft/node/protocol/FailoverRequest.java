@@ -36,12 +36,14 @@ public sealed interface FailoverRequest extends Request {
         RESTART_PENDING,
         CANCEL_RESTART,
         /** Another site takes over, and no commit is lost. The order names the site instead of a server. */
-        SWITCH_SITE
+        SWITCH_SITE,
+        /** As {@link #FAILOVER}, even if another server or the WAL archive has more WAL. */
+        FORCE_FAILOVER
     }
 
     /**
      * Records the order of an operator. Body: kind (1), name of the server, 1 if it may lack acknowledged commits (1).
-     * Response: 1 if something was changed (1), name of the server.
+     * Response: 1 if something was changed (1), name of the server, a warning or an empty text.
      *
      * @param server empty for any
      */

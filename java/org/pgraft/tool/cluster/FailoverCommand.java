@@ -2,7 +2,9 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Target;
@@ -18,6 +20,7 @@ import picocli.CommandLine.Parameters;
         description = "Use it if no server takes over by itself. If there is a primary, use pgraft switchover.")
 public final class FailoverCommand implements Action {
     private static final Duration LEASE_LIMIT = Duration.ofSeconds(30);
+    private static final Duration ARCHIVE_LIMIT = Duration.ofMinutes(1);
 
     @Mixin
     private Target target;
@@ -33,6 +36,11 @@ public final class FailoverCommand implements Action {
             description = "Also accept a server that may lack acknowledged commits, which are then lost.")
     private boolean acceptDataLoss;
 
+    @Option(
+            names = "--force",
+            description = "With --accept-data-loss: continue although another member or the WAL archive has more WAL.")
+    private boolean force;
+
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         final Member member;
@@ -47,11 +55,25 @@ public final class FailoverCommand implements Action {
             throw Members.noLeader().withDetail(e.detail());
         }
         if (!progress.servers().isPrimary(member.name())) {
-            try (Session session = target.connect()) {
-                session.rows("SELECT pgraft_failover($1, $2)", member.serverName(), acceptDataLoss);
-            }
+            order(member);
         }
         progress.awaitPrimary(member.name(), limit.or(TimeLimit.CHANGE), "Check the states with pgraft status.");
         out.field("primary", member.name());
+    }
+
+    /** The order is not accepted while the server asks the WAL archive. One with an unknown outcome is not repeated. */
+    private void order(Member member) throws IOException, InterruptedException {
+        final long deadline = System.nanoTime() + limit.or(ARCHIVE_LIMIT).toNanos();
+        while (true) {
+            try (Session session = target.connect()) {
+                session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force);
+                return;
+            } catch (ToolException e) {
+                if (e.status() != ExitStatus.NOT_ACCEPTED || System.nanoTime() - deadline > 0) {
+                    throw e;
+                }
+            }
+            TimeUnit.SECONDS.sleep(1);
+        }
     }
 }

@@ -74,6 +74,7 @@ import org.pgraft.store.Store;
 import org.pgraft.worker.repair.OfflineNode;
 import org.pgraft.worker.repair.RemovedMember;
 import org.pgraft.worker.repair.RepairMessages;
+import org.pgraft.worker.repair.SurvivingNode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -259,7 +260,8 @@ public final class Engine {
                 identity,
                 offline,
                 (directory, group) -> new GroupFiles(directory, group, identity, DirectorySync.FSYNC),
-                running,
+                () -> running.get().map(SurvivingNode.Running.class::cast),
+                () -> reloaded.restoreCommand(),
                 () -> threads.routing().schedule(this::leaveGeneration, RESPONSE_MILLIS, TimeUnit.MILLISECONDS));
         return new RepairMessages(
                 cluster,

@@ -126,6 +126,7 @@ final class OperatorRequestHandler {
                     Responses.begin()
                             .u8(changes ? 1 : 0)
                             .text(accepted.node() == 0 ? "" : names.apply(accepted.node()))
+                            .text(accepted.warning())
                             .done());
             return changes
                     ? record(state.withOrders(accepted.orders()), done, open, timeoutNanos)

@@ -59,6 +59,7 @@ import org.pgraft.shared.os.HostPort;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.files.StoreDirectory;
+import org.pgraft.worker.repair.SurvivingNode;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -74,7 +75,7 @@ import org.slf4j.LoggerFactory;
  * {@link #close}, in this order; these block. The worker's main thread calls {@link #overdue}. Any thread may call the
  * other methods, which do not block. The class has no locks.
  */
-final class Replica {
+final class Replica implements SurvivingNode.Running {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
     private static final long TRANSFER_NANOS = TimeUnit.MILLISECONDS.toNanos(1500);
     private static final long CONNECT_SECONDS = 2;
@@ -422,7 +423,8 @@ final class Replica {
     }
 
     /** A leader without a majority keeps its role for a while, but not its lease. */
-    boolean hasLeader() {
+    @Override
+    public boolean hasLeader() {
         if (raft.leader() == self) {
             return access.lease().isHeld();
         }
@@ -434,7 +436,8 @@ final class Replica {
     }
 
     /** See {@link RescueCopy#copyInto}. Blocks. */
-    void copyStore(Path directory) throws PgraftException, IOException {
+    @Override
+    public void copyStore(Path directory) throws PgraftException, IOException {
         final Supplier<PgraftException> closed = () -> new PgraftException(Errors.installingSnapshot());
         RescueCopy.copy(store.get().orElseThrow(closed), raft.log().orElseThrow(closed), directory);
     }
@@ -443,7 +446,8 @@ final class Replica {
         return failover.service().siteLags();
     }
 
-    RaftGroup raft() {
+    @Override
+    public RaftGroup raft() {
         return raft;
     }
 

@@ -212,6 +212,12 @@ public final class FailoverPage implements PostgresServer {
         return read(PgraftFailover.REPLAYING) != 0;
     }
 
+    /** The WAL receiver starts only then. */
+    @Override
+    public boolean hasReplayed() {
+        return role() != Role.STANDBY || read(PgraftFailover.RECEIVER_EPOCH) != 0;
+    }
+
     @Override
     public Stall replayStall() {
         return PgraftReplayStall.of(read(PgraftFailover.REPLAY_STALL));

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Optional;
 import org.pgraft.database.datadir.ArchiveReader;
 import org.pgraft.database.datadir.ArchiveReader.Answer;
+import org.pgraft.database.datadir.History;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -113,7 +114,8 @@ final class ArchiveEnd {
         // The search for the latest timeline has ended at the first history file that was missing.
         for (int i = 1; route.guessed() && i <= LATER_TIMELINES; i++) {
             final long timeline = route.timeline() + i;
-            if (History.of(route.backup(), timeline)
+            if (route.backup()
+                    .timeline(timeline)
                     .filter(history -> !history.isPlaceholder())
                     .isPresent()) {
                 return Optional.of(ArchiveReader.historyName(timeline));

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.datadir.History;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -29,6 +30,12 @@ interface Backup {
     /** The history file of a timeline, if the archive has it. */
     Optional<String> history(long timeline) throws IOException, InterruptedException;
 
+    /** Empty if the archive lacks the file. A backup needs none to continue on its own timeline. */
+    default Optional<History> timeline(long timeline) throws IOException, InterruptedException {
+        return (timeline == facts().end().epoch() ? Optional.of("") : history(timeline))
+                .map(text -> new History(timeline, text));
+    }
+
     /** Fails if the archive lacks the WAL with which the backup ends. It then lacks the following WAL, too. */
     void checkWal(History history, long segmentBytes) throws IOException, InterruptedException;
 
@@ -38,12 +45,17 @@ interface Backup {
     /** The setting for a server in this folder. */
     String restoreCommand(Path folder);
 
+    /** Returns the backups of the server's release, the latest first. There is at least one. See {@link #all}. */
+    static List<Backup> list(Settings settings, String place) throws IOException, InterruptedException {
+        return usable(settings, all(settings, place));
+    }
+
     /**
-     * Returns the backups of the server's release, the latest first. There is at least one.
+     * Returns the backups of all releases, the latest first. There is at least one.
      *
      * @param place a directory, {@code pgbackrest}, or {@code pgbackrest:LABEL}
      */
-    static List<Backup> list(Settings settings, String place) throws IOException, InterruptedException {
+    static List<Backup> all(Settings settings, String place) throws IOException, InterruptedException {
         final String command = ServerValues.inUse(settings).getOrDefault("restore_command", "");
         if (command.isBlank()) {
             throw new Refusal("restore_command is not set", "Set it with pgraft config set.");
@@ -57,14 +69,20 @@ interface Backup {
                     "Take one with pgBackRest, or a full one with pg_basebackup in the plain format, with its manifest."
                             + " If there is one, check that this machine can read it.");
         }
-        final String release = new ServerFiles(settings.pgdata()).version();
-        final List<Backup> usable = all.stream()
-                .filter(backup -> backup.facts().release().equals(release))
+        return all.stream()
                 .sorted(Comparator.comparing(
                         Backup::facts,
                         Comparator.comparing(Facts::time)
                                 .thenComparing(Facts::end)
                                 .reversed()))
+                .toList();
+    }
+
+    /** Returns those of the server's release. There is at least one. */
+    static List<Backup> usable(Settings settings, List<Backup> all) throws IOException {
+        final String release = new ServerFiles(settings.pgdata()).version();
+        final List<Backup> usable = all.stream()
+                .filter(backup -> backup.facts().release().equals(release))
                 .toList();
         if (usable.isEmpty()) {
             throw new Refusal(

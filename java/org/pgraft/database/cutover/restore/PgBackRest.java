@@ -14,6 +14,7 @@ import org.apache.ratis.thirdparty.com.google.gson.JsonParser;
 import org.pgraft.database.cutover.work.PgBackRestCommand;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.datadir.History;
 import org.pgraft.shared.os.FreeSpace;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.WalEnd;

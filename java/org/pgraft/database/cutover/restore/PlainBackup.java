@@ -23,6 +23,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.datadir.History;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.Tablespaces;
 import org.pgraft.shared.os.DurableFile;

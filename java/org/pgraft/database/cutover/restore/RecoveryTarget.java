@@ -14,7 +14,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.cutover.work.Refusal;
+import org.pgraft.database.datadir.History;
+import org.pgraft.database.recovery.NewGeneration;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.shared.postgres.WalEnd;
@@ -74,13 +78,43 @@ record RecoveryTarget(Map<String, String> options) {
         return settings;
     }
 
+    private List<Backup> beforeTarget(List<Backup> backups) throws Refusal {
+        final Instant time = time().orElse(Instant.MAX);
+        final long position = options.containsKey("lsn") ? WalEnd.parseLsn(options.get("lsn")) : Long.MAX_VALUE;
+        return backups.stream()
+                .filter(backup -> !backup.facts().time().isAfter(time)
+                        && backup.facts().end().position() <= position)
+                .toList();
+    }
+
+    /**
+     * The newest backup before the target, unless the route uses it.
+     *
+     * @param all see {@link Backup#all}
+     */
+    Optional<Obstacle> passedOver(List<Backup> all, Route route) throws Refusal {
+        final Backup.Facts used = route.backup().facts();
+        final Backup.Facts newest = beforeTarget(all).get(0).facts();
+        final String cause = "the newer backup \"" + newest.name() + "\" is not used, because it ";
+        if (newest.equals(used)) {
+            return Optional.empty();
+        }
+        if (!newest.release().equals(used.release())) {
+            return Optional.of(new Obstacle(
+                    cause + "is of PostgreSQL " + newest.release(), "To restore it, use a cluster with its release."));
+        }
+        return Optional.of(
+                newest.systemId() != used.systemId()
+                        ? new Obstacle(cause + "belongs to another cluster", "To restore it, name it with --backup.")
+                        : new Obstacle(
+                                cause + "does not lead to timeline " + route.timeline(),
+                                "To restore it, add --timeline=" + newest.end().epoch() + "."));
+    }
+
     /** Chooses the first backup that leads to the target. Those of other clusters come last. */
     Route route(List<Backup> backups, FailoverState state) throws IOException, InterruptedException {
         final Instant time = time().orElse(Instant.MAX);
-        final long position = options.containsKey("lsn") ? WalEnd.parseLsn(options.get("lsn")) : Long.MAX_VALUE;
-        final List<Backup> earlier = backups.stream()
-                .filter(backup -> !backup.facts().time().isAfter(time)
-                        && backup.facts().end().position() <= position)
+        final List<Backup> earlier = beforeTarget(backups).stream()
                 .sorted(Comparator.comparing(backup -> backup.facts().systemId() != state.systemId()))
                 .toList();
         if (earlier.isEmpty()) {
@@ -91,7 +125,10 @@ record RecoveryTarget(Map<String, String> options) {
         Choice choice = null;
         for (Backup backup : earlier) {
             choice = choose(backup, state, time);
-            final Optional<History> history = History.of(backup, choice.timeline());
+            final Optional<History> history = backup.timeline(choice.timeline());
+            if (choice.guessed() && history.isPresent()) {
+                requireOneBranch(backup, history.get());
+            }
             if (history.isPresent() && history.get().contains(backup.facts().end())) {
                 return new Route(backup, history.get(), choice.guessed());
             }
@@ -99,6 +136,57 @@ record RecoveryTarget(Map<String, String> options) {
         throw Refusal.byOption(
                 "according to the archive, no base backup leads to timeline " + choice.timeline(),
                 "Check restore_command. Or name another backup with --backup, or another timeline with --timeline.");
+    }
+
+    /**
+     * The latest timeline in the archive can be an abandoned branch: a site that is cut off continues after a recovery,
+     * and takes a later number. A restore to an earlier time looks the same, so only an operator can tell them apart.
+     */
+    private static void requireOneBranch(Backup newest, History latest) throws IOException, InterruptedException {
+        final WalEnd end = newest.facts().end();
+        if (!latest.contains(end)) {
+            throw Refusal.byOption(
+                    "the newest backup \"" + newest.facts().name() + "\" does not lead to timeline "
+                            + latest.timeline() + ", the latest in the archive",
+                    "To restore this backup, add --timeline=" + lastAfter(newest, end, latest)
+                            + ". If the database was restored to an earlier time since, add --timeline="
+                            + latest.timeline() + " instead.");
+        }
+        // The backup can belong to the abandoned branch, too. The route then has no history file.
+        final String text = newest.history(latest.timeline()).orElse("");
+        final List<Long> ancestors = Stream.concat(
+                        WalEnd.forks(text).stream().map(WalEnd::epoch), Stream.of(latest.timeline()))
+                .toList();
+        for (int i = ancestors.size() - 1; i > 0; i--) {
+            final long first = ancestors.get(i - 1) + NewGeneration.TIMELINES_SKIPPED;
+            for (long other = first; other < ancestors.get(i); other++) {
+                if (used(newest, other).isPresent()) {
+                    throw Refusal.byOption(
+                            "the archive has two branches: timeline " + latest.timeline() + " does not continue"
+                                    + " timeline " + other + ", which pgraft recover can have begun",
+                            "To restore the recovered cluster, add --timeline="
+                                    + lastAfter(newest, new WalEnd(other, 0), latest)
+                                    + ". To restore the other branch, add --timeline=" + latest.timeline() + ".");
+                }
+            }
+        }
+    }
+
+    /** The last timeline before the latest one that continues the WAL up to this end. */
+    private static long lastAfter(Backup backup, WalEnd end, History latest) throws IOException, InterruptedException {
+        for (long timeline = latest.timeline() - 1; timeline > end.epoch(); timeline--) {
+            if (used(backup, timeline).filter(history -> history.contains(end)).isPresent()) {
+                return timeline;
+            }
+        }
+        return end.epoch();
+    }
+
+    /** Empty unless the archive shows that a primary had this timeline. */
+    private static Optional<History> used(Backup backup, long timeline) throws IOException, InterruptedException {
+        return backup.history(timeline)
+                .map(text -> new History(timeline, text))
+                .filter(history -> !history.text().isBlank() && !history.isPlaceholder());
     }
 
     /**
@@ -132,7 +220,7 @@ record RecoveryTarget(Map<String, String> options) {
         long latest = backup.facts().end().epoch();
         for (long timeline = latest + 1; timeline < limit; timeline++) {
             final Optional<History> history =
-                    History.of(backup, timeline).filter(found -> !found.text().isBlank());
+                    backup.timeline(timeline).filter(found -> !found.text().isBlank());
             if (history.isEmpty()) {
                 break;
             }

@@ -15,6 +15,7 @@ import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Procedure;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.datadir.History;
 import org.pgraft.database.datadir.Plan;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.Tablespaces;
@@ -44,7 +45,7 @@ public final class Restore implements Procedure {
     public void check(Job job) throws IOException, InterruptedException {
         if (job.own().node() == job.cutover().roles().source()) {
             new RecoveryTarget(job.cutover().options()).check();
-            backups(job);
+            Backup.usable(job.settings(), backups(job));
         }
         if (job.own().leads(job.state().epoch())) {
             try {
@@ -67,13 +68,15 @@ public final class Restore implements Procedure {
         if (place.isEmpty()) {
             throw Refusal.byOption("no base backup is specified", "Use --backup, or set pgraft.base_backup.");
         }
-        return Backup.list(job.settings(), place);
+        return Backup.all(job.settings(), place);
     }
 
     @Override
     public void prepare(Job job) throws IOException, InterruptedException {
         final RecoveryTarget target = new RecoveryTarget(job.cutover().options());
-        final RecoveryTarget.Route route = target.route(backups(job), job.state());
+        final List<Backup> all = backups(job);
+        final RecoveryTarget.Route route = target.route(Backup.usable(job.settings(), all), job.state());
+        target.passedOver(all, route).ifPresent(newer -> job.warning(newer.cause(), newer.hint()));
         final Backup.Facts backup = route.backup().facts();
         final boolean comparable = backup.systemId() == job.own().systemId();
         final Locations locations = new Locations(

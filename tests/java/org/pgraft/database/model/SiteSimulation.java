@@ -16,6 +16,7 @@ import org.pgraft.database.model.SiteMachine.Generation;
 import org.pgraft.database.recovery.NewGeneration;
 import org.pgraft.database.recovery.Survivor;
 import org.pgraft.database.recovery.Survivors;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.ElectionResult;
@@ -221,10 +222,12 @@ final class SiteSimulation {
                             0,
                             Survivor.walOf(server, known),
                             Math.max(known.epoch(), server.promised()),
-                            Survivor.obstacleOf(server, known)));
+                            Survivor.obstacleOf(server, known),
+                            Survivor.isRecovered(server, known, machine.current),
+                            true,
+                            ArchivedWal.NOTHING));
         }
-        final Survivors survivors = new Survivors(
-                machines.keySet(), found, asking.server.seen.orders().sites(), String::valueOf);
+        final Survivors survivors = new Survivors(rules, machines.keySet(), found, asking.server.seen, String::valueOf);
         try {
             found(machines.get(survivors.founder().node()), survivors.latestEpoch());
         } catch (PgraftException refused) {
@@ -280,6 +283,9 @@ final class SiteSimulation {
         final PrimaryDecision.Cluster cluster = cluster(machine);
         final ElectionResult election = new PrimaryDecision(rules, true).next(state, cluster);
         require(election.cause() != ElectionResult.Cause.PRIORITY_ZERO, "only a server without a vote has all commits");
+        new ForcedFailovers(rules, cluster, connected(machine), machines.get(state.lastPrimary()))
+                .check(generation, events)
+                .ifPresent(violated -> require(false, violated));
         if (election.cause() == ElectionResult.Cause.SITE_SILENT) {
             events.add("site asked");
         }

@@ -13,7 +13,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Rules;
+import org.pgraft.shared.postgres.WalEnd;
 
 /** Switches between sites and recoveries, with crashes and partitions between any two steps. */
 @Tag("simulation")
@@ -39,6 +41,7 @@ final class SiteSimulationTest {
                         "two recoveries",
                         "recovery refused",
                         "kept its data",
+                        "loss refused",
                         "held",
                         "copied",
                         "site asked")),
@@ -70,6 +73,26 @@ final class SiteSimulationTest {
             @Override
             public boolean mayElectAfterColdStart(int members, long reporting) {
                 return reporting > 0;
+            }
+        });
+    }
+
+    @Test
+    void when_a_loss_is_accepted_although_a_member_has_more_wal_then_the_simulation_detects_it() {
+        assertDetected("a forced failover loses commits", new Rules() {
+            @Override
+            public boolean losesLeast(long chosen, long other) {
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void when_the_wal_of_an_abandoned_branch_counts_then_the_simulation_detects_it() {
+        assertDetected("a forced failover loses commits", new Rules() {
+            @Override
+            public long countedWal(FailoverState state, WalEnd end) {
+                return end.position();
             }
         });
     }

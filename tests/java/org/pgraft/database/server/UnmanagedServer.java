@@ -58,6 +58,11 @@ public class UnmanagedServer implements PostgresServer {
     public void leave() {}
 
     @Override
+    public boolean hasReplayed() {
+        return true;
+    }
+
+    @Override
     public boolean isDelayed() {
         return false;
     }

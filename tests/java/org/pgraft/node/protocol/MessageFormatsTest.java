@@ -24,6 +24,7 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.recovery.Survivor;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.formats.Formats;
 import org.pgraft.node.protocol.MessagesTest.Decoder;
@@ -106,7 +107,18 @@ public final class MessageFormatsTest {
             }
         }
         Survivor survivor = new Survivor(
-                2, true, Set.of(1, 2), List.of(Set.of(2)), new LogPosition(3, 4), 5, new WalEnd(6, 7), 8, "none");
+                2,
+                true,
+                Set.of(1, 2),
+                List.of(Set.of(2)),
+                new LogPosition(3, 4),
+                5,
+                new WalEnd(6, 7),
+                8,
+                "none",
+                true,
+                true,
+                new ArchivedWal(ArchivedWal.Kind.FILES, 9, "first", "last"));
         add("Survivor", survivor, survivor.encode(), Survivor::decode);
         for (MessageLite message : Protos.topLevel()) {
             String name = message.getClass().getSimpleName();
@@ -163,7 +175,8 @@ public final class MessageFormatsTest {
             case GENERATION -> bytesOf("GenerationProto");
             case RECOVER -> bytesOf("RecoverProto");
             case ADDRESSES -> bytesOf("AddressesProto");
-            case LEASE, SLOW_DISK, SURVIVOR -> ByteBuffer.allocate(0);
+            case SURVIVOR -> bytesOf("SurveyProto");
+            case LEASE, SLOW_DISK -> ByteBuffer.allocate(0);
             // Only the header. The body is the file "shared", or is defined by Ratis.
             case CREDENTIALS, VOTE, SNAPSHOT, START_ELECTION -> ByteBuffer.allocate(0);
         };

@@ -23,6 +23,7 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverReport;
@@ -281,7 +282,8 @@ final class MessagesTest {
                 new Upstream(flag(), number()),
                 new Serving(number(), number(), number(), flag(), standbys, any(Fault.values()), lacks()),
                 new Condition(any(ServerState.values()), new Obstacle(text(), text())),
-                new Flushed(number(), flag()),
+                new Flushed(
+                        number(), flag(), new ArchivedWal(any(ArchivedWal.Kind.values()), number(), text(), text())),
                 text());
     }
 

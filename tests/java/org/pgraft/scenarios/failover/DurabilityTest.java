@@ -151,7 +151,8 @@ final class DurabilityTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(0);
         killFarAhead(cluster, cluster.primary(), standby);
         assertEquals(
-                standby.name(), standby.text("SELECT pgraft_failover(?, accept_data_loss => true)", standby.name()));
+                standby.name(),
+                standby.text("SELECT pgraft_failover(?, accept_data_loss => true, force => true)", standby.name()));
         assertEquals(standby, cluster.primary());
         assertEquals(0, standby.number("SELECT count(*) FROM item"));
     }

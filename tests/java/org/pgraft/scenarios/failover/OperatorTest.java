@@ -72,7 +72,10 @@ final class OperatorTest extends ClusterTest {
             """, target.name()), "operators can compare the servers");
         SQLException refused = awaitRefusal(target, "may lack acknowledged commits");
         assertEquals("55000", refused.getSQLState());
-        assertEquals(target.name(), target.text("SELECT pgraft_failover(?, accept_data_loss => true)", target.name()));
+        // The other standby can have received one more record.
+        assertEquals(
+                target.name(),
+                target.text("SELECT pgraft_failover(?, accept_data_loss => true, force => true)", target.name()));
         assertEquals(target, cluster.primary());
         assertEquals("forced", target.text("SELECT reason FROM pgraft.failover_history ORDER BY epoch DESC LIMIT 1"));
         assertEquals(null, target.text("SELECT to_regclass('only_here')"));

@@ -212,7 +212,8 @@ final class PromotableStandbyTest extends ClusterTest {
         Await.accepted(
                 "the lease of the old primary has expired",
                 () -> chosen.name()
-                        .equals(other.text("SELECT pgraft_failover(?, accept_data_loss => true)", chosen.name())));
+                        .equals(other.text(
+                                "SELECT pgraft_failover(?, accept_data_loss => true, force => true)", chosen.name())));
         assertEquals(chosen, cluster.primary());
         chosen.rows("SELECT pgraft_failover_resume()");
     }

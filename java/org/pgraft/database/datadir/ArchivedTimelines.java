@@ -1,4 +1,4 @@
-package org.pgraft.database.service;
+package org.pgraft.database.datadir;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -6,8 +6,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.regex.Pattern;
-import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.rules.ArchivedWal;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.runtime.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,12 +22,20 @@ import org.slf4j.LoggerFactory;
  * <p>Like PostgreSQL at the end of a recovery, it asks {@code restore_command} for history files until one is missing.
  * The command can fail or hang, so this happens regularly, and no election waits for it.
  *
- * <p>Threads: one thread at a time calls {@link #round} and {@link #report}, any thread the other methods. One thread
- * runs the searches.
+ * <p>While there is no primary, it also looks for WAL that this server lacks; see {@link #ahead}.
+ *
+ * <p>Threads: one thread at a time calls {@link #round}, {@link #report} and {@link #ahead}, any thread the other
+ * methods. One thread runs the searches for timelines.
  */
 public final class ArchivedTimelines implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchivedTimelines.class);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    /** Most elections end earlier, and need no answer of the archive. */
+    private static final long AHEAD_DELAY_NANOS = TimeUnit.SECONDS.toNanos(3);
+
+    /** A primary that is cut off can still archive. The previous search has ended after this time. */
+    private static final long AHEAD_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
     /** A search that finds more ends, and the next one continues. A command can succeed for every name. */
     private static final int FOUND_MAX = 100;
@@ -49,6 +60,12 @@ public final class ArchivedTimelines implements AutoCloseable {
     private volatile long dueNanos;
     private long reported;
 
+    /** The last answer in this outage. Each outage has a new one, so that a late answer has no effect. */
+    private AtomicReference<ArchivedWal> ahead = new AtomicReference<>(ArchivedWal.ASKING);
+
+    private long aheadEpoch = -1;
+    private long aheadDueNanos;
+
     /**
      * @param data the data directory of the server
      * @param command {@code restore_command}; empty if there is none
@@ -65,17 +82,17 @@ public final class ArchivedTimelines implements AutoCloseable {
     }
 
     /** The latest timeline that was found; 0 if there is none, or if it is not known. */
-    long latest() {
+    public long latest() {
         return latest;
     }
 
     /** As above; also 0 if the archive may lack one of the timelines after the given one. */
-    long latestAfter(long timeline) {
+    public long latestAfter(long timeline) {
         return timeline >= start ? latest : 0;
     }
 
     /** Whether a search has ended since the start, also without a result. True if there is no command. */
-    boolean hasSearched() {
+    public boolean hasSearched() {
         return searched || command.isEmpty();
     }
 
@@ -84,7 +101,7 @@ public final class ArchivedTimelines implements AutoCloseable {
      *
      * @param epoch the current epoch of the cluster; 0 before there is a primary
      */
-    void report(long epoch) {
+    public void report(long epoch) {
         if (epoch > 0 && latest > epoch && latest > reported) {
             reported = latest;
             LOG.warn(
@@ -99,7 +116,7 @@ public final class ArchivedTimelines implements AutoCloseable {
      *
      * @param known a timeline that is in use. Only later ones are searched
      */
-    void round(long known, long nowNanos) {
+    public void round(long known, long nowNanos) {
         if (command.isEmpty() || (dueNanos != 0 && nowNanos - dueNanos < 0)) {
             return;
         }
@@ -131,6 +148,31 @@ public final class ArchivedTimelines implements AutoCloseable {
                 .history(timeline, Path.of(TARGET))
                 .filter(HISTORY.asMatchPredicate())
                 .isPresent();
+    }
+
+    /**
+     * What the archive has after the WAL of this server. Until it has answered, the leader accepts no loss. Starts a
+     * search if it is time, and does not block.
+     *
+     * @param served whether a primary serves clients
+     */
+    public ArchivedWal ahead(ServerReport own, FailoverState state, boolean served, long nowNanos) {
+        if (command.isEmpty() || state.epoch() == 0 || own.member().isWitness()) {
+            return ArchivedWal.NOTHING;
+        }
+        if (served || state.orders().cutover().phase().isFrozen() || aheadEpoch != state.lastEpoch()) {
+            ahead = new AtomicReference<>(ArchivedWal.ASKING);
+            aheadEpoch = state.lastEpoch();
+            aheadDueNanos = nowNanos + AHEAD_DELAY_NANOS;
+        } else if (nowNanos - aheadDueNanos >= 0) {
+            final ArchiveReader reader = new ArchiveReader(data, command);
+            final AtomicReference<ArchivedWal> answer = ahead;
+            aheadDueNanos = nowNanos + AHEAD_INTERVAL_NANOS;
+            EngineThreads.blocking("pgraft-archive-end")
+                    .execute(() -> answer.set(
+                            ArchiveSearch.after(own.knownEnd(), state, true, reader, ArchiveSearch.LIMIT)));
+        }
+        return ahead.get();
     }
 
     /** Ends a search. */

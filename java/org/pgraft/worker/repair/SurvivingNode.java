@@ -1,7 +1,8 @@
-package org.pgraft.worker.engine;
+package org.pgraft.worker.repair;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -10,7 +11,11 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import org.pgraft.consensus.group.GroupStorage;
+import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.database.datadir.ArchiveReader;
+import org.pgraft.database.datadir.ArchiveSearch;
 import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.server.PostgresServer;
@@ -20,30 +25,42 @@ import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.WalEnd;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
-import org.pgraft.worker.repair.OfflineNode;
 
 /**
  * This node as a recovery sees it, whether it participates or waits for a majority. Stateless; any thread.
  *
  * @param groups opens the files of a Raft group in a directory
  * @param replica empty while the node waits
+ * @param restoreCommand its present value, which can have changed since the start
  */
-record SurvivingNode(
+public record SurvivingNode(
         Settings settings,
         PostgresServer postgres,
         IdentityFiles identity,
         OfflineNode offline,
         BiFunction<DataDirectory, UUID, GroupStorage> groups,
-        Supplier<Optional<Replica>> replica,
+        Supplier<Optional<Running>> replica,
+        Supplier<String> restoreCommand,
         Runnable restartSoon)
         implements RecoveryService.Node {
     /** A report cannot be read while the worker writes it. */
     private static final int REPORT_ATTEMPTS = 100;
 
     private static final long REPORT_PAUSE_NANOS = 10_000_000;
+
+    /** A node that participates in its Raft group. */
+    public interface Running {
+        /** Copies the store with all entries of the log. */
+        void copyStore(Path directory) throws PgraftException, IOException;
+
+        boolean hasLeader();
+
+        RaftGroup raft();
+    }
 
     /**
      * The founder can fail before this node has its log, or before this server has followed it. The data of the server
@@ -74,7 +91,7 @@ record SurvivingNode(
     }
 
     private void copyCurrent(Path directory) throws PgraftException, IOException {
-        final Optional<Replica> running = replica.get();
+        final Optional<Running> running = replica.get();
         if (running.isPresent()) {
             running.get().copyStore(directory);
         } else {
@@ -92,7 +109,7 @@ record SurvivingNode(
 
     @Override
     public boolean hasLeader() {
-        return replica.get().filter(Replica::hasLeader).isPresent();
+        return replica.get().filter(Running::hasLeader).isPresent();
     }
 
     @Override
@@ -114,6 +131,21 @@ record SurvivingNode(
             LockSupport.parkNanos(REPORT_PAUSE_NANOS);
         }
         throw new PgraftException(Errors.wrongState("the server is still starting", "Repeat the command."));
+    }
+
+    @Override
+    public boolean hasReplayed() {
+        return postgres.hasReplayed() && !postgres.isDelayed();
+    }
+
+    @Override
+    public ArchivedWal archived(WalEnd end, FailoverState state, long limitNanos) {
+        return ArchiveSearch.after(
+                end,
+                state,
+                false,
+                new ArchiveReader(settings.pgdata(), restoreCommand.get()),
+                Duration.ofNanos(Math.min(limitNanos, ArchiveSearch.LIMIT.toNanos())));
     }
 
     @Override

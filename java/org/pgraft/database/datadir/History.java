@@ -1,7 +1,5 @@
-package org.pgraft.database.cutover.restore;
+package org.pgraft.database.datadir;
 
-import java.io.IOException;
-import java.util.Optional;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -9,32 +7,31 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * @param text its history file
  */
-record History(long timeline, String text) {
-    /** Empty if the archive lacks the file. A backup needs none to continue on its own timeline. */
-    static Optional<History> of(Backup backup, long timeline) throws IOException, InterruptedException {
-        return (timeline == backup.facts().end().epoch() ? Optional.of("") : backup.history(timeline))
-                .map(text -> new History(timeline, text));
-    }
-
+public record History(long timeline, String text) {
     /** Whether the WAL up to this end leads to the timeline. */
-    boolean contains(WalEnd end) {
+    public boolean contains(WalEnd end) {
         return end.epoch() == timeline
                 || WalEnd.forks(text).stream()
                         .anyMatch(fork -> fork.epoch() == end.epoch() && end.position() <= fork.position());
     }
 
     /** The name of the WAL file with a position. The file in which a timeline begins belongs to that timeline. */
-    String file(long position, long segmentBytes) {
-        final long owner = WalEnd.forks(text).stream()
+    public String file(long position, long segmentBytes) {
+        final long segment = (position & 0xFFFFFFFFL) / segmentBytes;
+        return "%08X%08X%08X".formatted(owner(position, segmentBytes), position >>> Integer.SIZE, segment);
+    }
+
+    /** The timeline in this name. */
+    long owner(long position, long segmentBytes) {
+        return WalEnd.forks(text).stream()
                 .filter(fork -> position / segmentBytes < fork.position() / segmentBytes)
                 .mapToLong(WalEnd::epoch)
                 .findFirst()
                 .orElse(timeline);
-        return "%08X%08X%08X".formatted(owner, position >>> Integer.SIZE, (position & 0xFFFFFFFFL) / segmentBytes);
     }
 
     /** Whether the file only fills a gap in the numbers; see {@code timeline.c}. */
-    boolean isPlaceholder() {
+    public boolean isPlaceholder() {
         return text.strip().endsWith("not used by this server");
     }
 }

@@ -1,0 +1,211 @@
+package org.pgraft.scenarios.sites;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.harness.Machines.assertRefused;
+import static org.pgraft.harness.Machines.pgraft;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.Machines;
+import org.pgraft.harness.NodeHost;
+import org.pgraft.harness.TestNode;
+
+/** Another site or the WAL archive has commits that the next primary would lack. The operator follows each hint. */
+@Tag("processes")
+@Tag("long")
+final class OtherCopiesTest extends SitesFixture {
+    private String archive;
+    private String backups;
+
+    private static Matcher find(String pattern, String text) {
+        Matcher found = Pattern.compile(pattern).matcher(text);
+        assertTrue(found.find(), text);
+        return found;
+    }
+
+    private static String awaitHint(TestNode node, String part) throws InterruptedException {
+        return Await.value(
+                "doctor says " + part,
+                () -> node.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()"),
+                hint -> hint.contains(part));
+    }
+
+    /** The servers that are created afterwards get these settings, too. */
+    private void startArchive() throws Exception {
+        archive = n1.host().directory() + "/archive";
+        backups = n1.host().directory() + "/backups";
+        n1.host().run("mkdir", archive, backups).orFail("mkdir");
+        n1.set("archive_mode", "on");
+        n1.set("archive_command", "cp %p " + archive + "/%f.new && mv " + archive + "/%f.new " + archive + "/%f");
+        n1.set("restore_command", "cp " + archive + "/%f %p");
+        n1.reload();
+    }
+
+    /** Each row gets its own WAL file. */
+    private static void archiveRows(TestNode primary, int rows) throws Exception {
+        for (int row = 0; row < rows; row++) {
+            primary.rows("INSERT INTO orders VALUES (2)");
+            String last = primary.text("SELECT pg_walfile_name(pg_switch_wal())");
+            Await.until(
+                    last + " is archived",
+                    () -> primary.truth("SELECT last_archived_wal >= ? FROM pg_stat_archiver", last));
+        }
+    }
+
+    private void backUp(TestNode primary, String name) {
+        NodeHost host = primary.host();
+        host.run(
+                        "sh",
+                        "-c",
+                        "%s/pg_basebackup -h %s -p %d -U postgres -N -c fast -D %s/%s"
+                                .formatted(host.binaries(), host.address(), host.serverPort(), backups, name))
+                .orFail("pg_basebackup");
+    }
+
+    private void copyFiles(TestNode node, String hint) throws Exception {
+        Matcher files = find(
+                "on " + node.name() + ", copy the files (\\w+) to (\\w+) from the archive to its pg_wal",
+                hint);
+        node.stop("fast");
+        node.host()
+                .run(
+                        "sh",
+                        "-ec",
+                        "cd $0; cp $(ls | sed -n \"/^$1\\$/,/^$2\\$/p\") $3/pg_wal",
+                        archive,
+                        files.group(1),
+                        files.group(2),
+                        node.data())
+                .orFail("cp");
+        node.startServer();
+    }
+
+    /** Afterwards, n1 commits alone. */
+    private TestNode stopStandby() throws Exception {
+        TestNode n2 = a.get(1);
+        machines.database().awaitQuorumOf(n1, n2);
+        n2.stop("fast");
+        machines.database().awaitQuorumOf(n1);
+        return n2;
+    }
+
+    @Test
+    void when_only_another_site_has_the_last_commits_then_the_hint_keeps_them() throws Exception {
+        form(2, 0);
+        TestNode witness = joined(token, "--witness", "--site=a");
+        b.add(joined(token, "--site=b"));
+        TestNode n2 = stopStandby();
+        n1.rows("INSERT INTO orders SELECT generate_series(2, 1002)");
+        awaitRows(b, 1002);
+        n1.kill();
+        n2.startServer();
+
+        String hint = awaitHint(n2, "n4 has more WAL than n2");
+        assertFalse(hint.contains("accept_data_loss"), hint);
+        assertRefused("n4 has more WAL than n2", n2, "failover", "n2", "--accept-data-loss");
+
+        assertContains(hint, "stop PostgreSQL on n2 and n3, run pgraft recover on n4, and start the stopped servers");
+        n2.stop("fast");
+        witness.stop("fast");
+        pgraft(b.get(0), "recover", "--yes");
+        n2.startServer();
+        witness.startServer();
+        awaitRows(b, 1002);
+        awaitState(b.get(0), n2, "streaming");
+        assertEquals(1002, n2.number("SELECT count(*) FROM orders"));
+    }
+
+    @Test
+    void when_only_the_archive_has_the_last_commits_then_a_forced_failover_keeps_them() throws Exception {
+        startArchive();
+        form(2, 0);
+        joined(token, "--witness", "--site=a");
+        TestNode n2 = stopStandby();
+        archiveRows(n1, 2);
+        n1.kill();
+        n2.startServer();
+        awaitHint(n2, "Start PostgreSQL on n1");
+
+        assertRefused("the WAL archive has more WAL than n2", n2, "failover", "n2", "--accept-data-loss");
+        copyFiles(n2, awaitHint(n2, "the WAL archive has more WAL than n2"));
+        awaitHint(n2, "pgraft_failover('n2', accept_data_loss => true)");
+        assertContains(pgraft(n2, "failover", "n2", "--accept-data-loss"), "may have more WAL: n1 (no answer)");
+        assertEquals(3, n2.number("SELECT count(*) FROM orders"));
+    }
+
+    private TestNode loseSiteAfterArchiving(int rows) throws Exception {
+        startArchive();
+        form(1, 1);
+        awaitRows(b, 1);
+        disconnectSites();
+        archiveRows(n1, rows);
+        awaitNoLeader(b.get(0));
+        return b.get(0);
+    }
+
+    @Test
+    void when_the_archive_is_ahead_of_the_survivor_then_recover_says_how_to_keep_its_commits() throws Exception {
+        TestNode n2 = loseSiteAfterArchiving(4);
+        n1.kill();
+
+        String plan = pgraft(n2, "recover", "--dry-run");
+        assertContains(plan, "the WAL archive has more WAL than n2");
+        copyFiles(n2, plan);
+        Await.until("n2 waits", () -> n2.text("SHOW pgraft.problem").contains("waits for"));
+        String output = pgraft(n2, "recover", "--yes");
+        assertFalse(output.contains("archive"), output);
+        assertEquals(5, n2.number("SELECT count(*) FROM orders"));
+    }
+
+    @Test
+    void when_the_archive_was_cleaned_or_hangs_then_recover_says_so_and_a_restore_keeps_the_commits() throws Exception {
+        TestNode n2 = loseSiteAfterArchiving(2);
+        String cleaned = n1.text("SELECT last_archived_wal FROM pg_stat_archiver");
+        backUp(n1, "monday");
+        archiveRows(n1, 2);
+        n1.kill();
+        n1.host()
+                .run("sh", "-ec", "cd $0; rm $(ls | grep -v history | sed \"/^$1\\$/q\")", archive, cleaned)
+                .orFail("rm");
+        Matcher restore = find("pgraft restore --latest (\\S+) (\\S+)", pgraft(n2, "recover", "--dry-run"));
+
+        String history = archive + "/00000003.history";
+        n1.host().run("mkfifo", history).orFail("mkfifo");
+        assertContains(pgraft(n2, "recover", "--dry-run"), "the WAL archive has not answered", "make n2 the primary");
+        n1.host().run("rm", history).orFail("rm");
+
+        pgraft(n2, "recover", "--yes");
+        pgraft(n2, "restore", "--latest", restore.group(1), restore.group(2), "--backup=" + backups, "--yes");
+        awaitRows(b, 5);
+    }
+
+    @Test
+    void when_the_old_site_has_the_latest_timeline_then_a_new_cluster_does_not_restore_its_branch() throws Exception {
+        TestNode n2 = loseSiteAfterArchiving(0);
+        backUp(n1, "monday");
+        pgraft(n2, "recover", "--yes");
+        n2.rows("INSERT INTO orders VALUES (7)");
+        backUp(n2, "tuesday");
+        archiveRows(n2, 1);
+        n2.kill();
+        n1.reload();
+        Await.until("n1 has seen the timeline", () -> n1.log().contains("the WAL archive has timeline"));
+        pgraft(n1, "restart");
+        archiveRows(n1, 1);
+        n1.kill();
+
+        TestNode fresh = machines.add();
+        pgraft(fresh, "init", "--yes");
+        pgraft(fresh, "config", "set", "restore_command=cp " + archive + "/%f %p");
+        String refusal = Machines.run(fresh, "restore", "--latest", "--backup=" + backups, "--yes")
+                .text();
+        String option = find("To restore this backup, add (--timeline=\\d+)", refusal).group(1);
+        pgraft(fresh, "restore", "--latest", option, "--backup=" + backups, "--yes");
+        assertEquals(10, fresh.number("SELECT sum(id) FROM orders"));
+    }
+}
