@@ -156,7 +156,8 @@ final class OtherCopiesTest extends SitesFixture {
         String plan = pgraft(n2, "recover", "--dry-run");
         assertContains(plan, "the WAL archive has more WAL than n2");
         copyFiles(n2, plan);
-        Await.until("n2 waits", () -> n2.text("SHOW pgraft.problem").contains("waits for"));
+        Await.until(
+                "n2 has started", () -> Machines.run(n2, "recover", "--dry-run").status() == 0);
         String output = pgraft(n2, "recover", "--yes");
         assertFalse(output.contains("archive"), output);
         assertEquals(5, n2.number("SELECT count(*) FROM orders"));
