@@ -69,7 +69,7 @@ final class OtherCopiesTest extends SitesFixture {
 
     private void copyFiles(TestNode node, String hint) throws Exception {
         Matcher files = find(
-                "on " + node.name() + ", copy the files (\\w+) to (\\w+) from the archive to its pg_wal",
+                "on " + node.name() + ", copy the files (\\w+) to (\\w+) .*from the archive to its pg_wal",
                 hint);
         node.stop("fast");
         node.host()
@@ -82,6 +82,11 @@ final class OtherCopiesTest extends SitesFixture {
                         files.group(2),
                         node.data())
                 .orFail("cp");
+        if (hint.contains("and the history files up to")) {
+            node.host()
+                    .run("sh", "-ec", "cp $0/*.history $1/pg_wal", archive, node.data())
+                    .orFail("cp");
+        }
         node.startServer();
     }
 
@@ -161,6 +166,28 @@ final class OtherCopiesTest extends SitesFixture {
         String output = pgraft(n2, "recover", "--yes");
         assertFalse(output.contains("archive"), output);
         assertEquals(5, n2.number("SELECT count(*) FROM orders"));
+    }
+
+    @Test
+    void when_the_survivor_has_missed_an_election_then_the_hints_lead_it_to_the_later_timeline() throws Exception {
+        TestNode n2 = loseSiteAfterArchiving(1);
+        pgraft(n1, "restart");
+        archiveRows(n1, 2);
+        n1.kill();
+
+        for (int timeline = 2; timeline <= 3; timeline++) {
+            String first = "copy the files %08X".formatted(timeline);
+            copyFiles(
+                    n2,
+                    Await.value(
+                            first,
+                            () -> Machines.run(n2, "recover", "--dry-run").text(),
+                            plan -> plan.contains(first)));
+        }
+        Await.until(
+                "n2 has started", () -> Machines.run(n2, "recover", "--dry-run").status() == 0);
+        pgraft(n2, "recover", "--yes");
+        assertEquals(4, n2.number("SELECT count(*) FROM orders"));
     }
 
     @Test
