@@ -48,10 +48,11 @@ AS 'MODULE_PATHNAME', 'pgraft_config_history'
 LANGUAGE C VOLATILE STRICT PARALLEL RESTRICTED ROWS 50;
 COMMENT ON FUNCTION pgraft_config_history() IS 'internal: the last 100 changes of the configuration';
 
-CREATE FUNCTION pgraft_restart(pending_only boolean DEFAULT false) RETURNS boolean
+CREATE FUNCTION pgraft_restart(pending_only boolean DEFAULT false, accept_slot_loss boolean DEFAULT false)
+RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_restart'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_restart(boolean) IS
+COMMENT ON FUNCTION pgraft_restart(boolean, boolean) IS
     'begin to restart the servers one after the other; returns false if a rolling restart is already in progress';
 
 CREATE FUNCTION pgraft_restart_cancel() RETURNS boolean
@@ -80,7 +81,7 @@ REVOKE ALL ON FUNCTION
     pgraft_config_revert(bigint),
     pgraft_config(),
     pgraft_config_history(),
-    pgraft_restart(boolean),
+    pgraft_restart(boolean, boolean),
     pgraft_restart_cancel()
     FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pgraft_config(), pgraft_config_history() TO pg_monitor;

@@ -277,6 +277,21 @@ $$),
                - restart_lsn) > 1e8
 $$),
 
+-- PostgreSQL 15 has fewer columns.
+('the slots of subscribers', failover, 5, $$
+    SELECT $1, format('%s: replication slot "%s" is invalid, so its subscriber receives no changes', $1, slot_name),
+           format('Synchronize the subscriber again; see docs/how-to/logical-replication.md. This includes SELECT'
+                  ' pg_drop_replication_slot(%L).', slot_name)
+      FROM pg_replication_slots s
+     WHERE slot_type = 'logical' AND NOT pg_is_in_recovery()
+       AND (wal_status = 'lost' OR to_jsonb(s) ->> 'conflicting' = 'true')
+    UNION ALL
+    SELECT $1, $1 || ': as a standby, this server copies no replication slots, although some have the option failover',
+           'Set wal_level = logical, hot_standby_feedback = on and sync_replication_slots = on for all servers.'
+     WHERE EXISTS (SELECT FROM pg_replication_slots s WHERE to_jsonb(s) ->> 'failover' = 'true')
+       AND 'off' IN (current_setting('sync_replication_slots', true), current_setting('hot_standby_feedback'))
+$$),
+
 ('the clock', failover, 5, $$
     SELECT $1, format('%s: the clock differs by %s seconds from that of the primary', $1, round(seconds)),
            'Correct the wrong one, and check the time synchronization of both machines. Otherwise, now() jumps at a'

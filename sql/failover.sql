@@ -1,15 +1,15 @@
 /* ---------- failover of PostgreSQL ---------- */
 
-CREATE FUNCTION pgraft_switchover(target text DEFAULT NULL) RETURNS text
+CREATE FUNCTION pgraft_switchover(target text DEFAULT NULL, accept_slot_loss boolean DEFAULT false) RETURNS text
 AS 'MODULE_PATHNAME', 'pgraft_switchover'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_switchover(text) IS
+COMMENT ON FUNCTION pgraft_switchover(text, boolean) IS
     'make another server the primary; returns its name before the switchover begins';
 
-CREATE FUNCTION pgraft_switch_site(site text) RETURNS boolean
+CREATE FUNCTION pgraft_switch_site(site text, accept_slot_loss boolean DEFAULT false) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_switch_site'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_switch_site(text) IS
+COMMENT ON FUNCTION pgraft_switch_site(text, boolean) IS
     'let another site take over without a loss; returns before the switch begins, false if it was already requested';
 
 CREATE FUNCTION pgraft_survivors()
@@ -166,8 +166,8 @@ SELECT * FROM pgraft_failover_history();
 COMMENT ON VIEW pgraft.failover_history IS 'the last 100 elections of a primary';
 
 REVOKE ALL ON FUNCTION
-    pgraft_switchover(text),
-    pgraft_switch_site(text),
+    pgraft_switchover(text, boolean),
+    pgraft_switch_site(text, boolean),
     pgraft_survivors(),
     pgraft_recover(text),
     pgraft_failover(text, boolean, boolean),

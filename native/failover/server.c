@@ -30,6 +30,7 @@
 #include "failover/settings/guard.h"
 #include "failover/restart/hand_over.h"
 #include "failover/settings/limits.h"
+#include "failover/wal/logical_slots.h"
 #include "failover/restart/maintenance.h"
 #include "failover/restart/offline.h"
 #include "failover/fence/poolers.h"
@@ -264,6 +265,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->receiving = standby && pgraft_receiver_hears();
 	pgraft_status_columns(failover->status_columns, timeline, end);
 	pgraft_delay_report();
+	pgraft_logical_slots_report();
 	failover->standbys_count = pgraft_slots_report(failover->standbys);
 	pg_write_barrier();
 	Assert(failover->report_sequence % 2 == 1);
@@ -490,6 +492,8 @@ pgraft_server_round(void)
 	if (failover->role == PGRAFT_SERVER_FAILED)
 		return failed_round(failover, action);
 	pgraft_sessions_end_expired();
+	if (!standby || action == PGRAFT_FAILOVER_PROMOTE)
+		pgraft_logical_slots_invalidate();
 	update_readable(failover, standby, promised, action);
 	if (action == PGRAFT_FAILOVER_INSPECT && HotStandbyActive())
 		pgraft_user_data_check();

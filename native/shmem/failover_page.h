@@ -173,6 +173,16 @@ typedef struct PgraftStandby
 	int64 heard_ns; /* BOOTTIME of its last reply */
 } PgraftStandby;
 
+/* See org.pgraft.database.requirements.LogicalSlots. */
+typedef struct PgraftLogicalSlots
+{
+	int64 failover;
+	int64 digest;
+	int64 local;
+	int64 copying;
+	char first_local[PGRAFT_SLOT_NAME_SIZE];
+} PgraftLogicalSlots;
+
 /*
  * Failover of the PostgreSQL server.  The engine writes what the server shall
  * do, and the worker writes what it does.  An epoch is the timeline of its
@@ -300,6 +310,10 @@ typedef struct PgraftFailover
 
 	/* Written by the worker, as a part of the report; see status_columns.c. */
 	char status_columns[PGRAFT_STATUS_COLUMNS_SIZE];
+
+	/* See logical_slots.c. */
+	PgraftLogicalSlots logical_slots; /* written by the worker, as a part of the report */
+	int64 first_valid_slot;			  /* written by the engine, before the action: an LSN, 0: none */
 
 	PgraftBuffers buffers;
 	PgraftDoctor doctor;

@@ -105,8 +105,9 @@ pgraft_switchover(PG_FUNCTION_ARGS)
 
 	if (!PG_ARGISNULL(0))
 		target = server_argument(fcinfo, 0, "target");
+	pgraft_not_null(fcinfo, 1, "accept_slot_loss");
 	pgraft_commit_await_result();
-	(void) order("pgraft_switchover()", PGRAFT_ORDER_SWITCHOVER, target, false, &successor);
+	(void) order("pgraft_switchover()", PGRAFT_ORDER_SWITCHOVER, target, PG_GETARG_BOOL(1), &successor);
 	PG_RETURN_TEXT_P(successor);
 }
 
@@ -115,8 +116,9 @@ pgraft_switch_site(PG_FUNCTION_ARGS)
 {
 	PgraftBytes site = pgraft_value_argument(fcinfo, 0, PGRAFT_TEXT, "site");
 
+	pgraft_not_null(fcinfo, 1, "accept_slot_loss");
 	pgraft_commit_await_result();
-	PG_RETURN_BOOL(order("pgraft_switch_site()", PGRAFT_ORDER_SWITCH_SITE, site, false, NULL));
+	PG_RETURN_BOOL(order("pgraft_switch_site()", PGRAFT_ORDER_SWITCH_SITE, site, PG_GETARG_BOOL(1), NULL));
 }
 
 /* pgraft_failover() in SQL. */
@@ -161,8 +163,9 @@ Datum
 pgraft_restart(PG_FUNCTION_ARGS)
 {
 	pgraft_not_null(fcinfo, 0, "pending_only");
+	pgraft_not_null(fcinfo, 1, "accept_slot_loss");
 	PG_RETURN_BOOL(order("pgraft_restart()", PG_GETARG_BOOL(0) ? PGRAFT_ORDER_RESTART_PENDING : PGRAFT_ORDER_RESTART,
-						 PGRAFT_NO_BYTES, false, NULL));
+						 PGRAFT_NO_BYTES, PG_GETARG_BOOL(1), NULL));
 }
 
 Datum

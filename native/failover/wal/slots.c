@@ -47,6 +47,28 @@
 
 static ClientAuthentication_hook_type previous_authentication = NULL;
 
+/* The process that uses a slot, or 0.  The caller holds its spinlock. */
+pid_t
+pgraft_slot_user(const ReplicationSlot *slot)
+{
+#if PG_VERSION_NUM >= 190000
+	return slot->active_proc == INVALID_PROC_NUMBER ? 0 : GetPGProcByNumber(slot->active_proc)->pid;
+#else
+	return slot->active_pid;
+#endif
+}
+
+/* The caller holds the spinlock of the slot. */
+bool
+pgraft_slot_is_invalid(const ReplicationSlot *slot)
+{
+#if PG_VERSION_NUM >= 160000
+	return slot->data.invalidated != RS_INVAL_NONE;
+#else
+	return slot->data.invalidated_at != InvalidXLogRecPtr;
+#endif
+}
+
 static pid_t
 user_of(const char *slot_name)
 {
@@ -56,12 +78,7 @@ user_of(const char *slot_name)
 	if (slot != NULL)
 	{
 		SpinLockAcquire(&slot->mutex);
-#if PG_VERSION_NUM >= 190000
-		if (slot->active_proc != INVALID_PROC_NUMBER)
-			pid = GetPGProcByNumber(slot->active_proc)->pid;
-#else
-		pid = slot->active_pid;
-#endif
+		pid = pgraft_slot_user(slot);
 		SpinLockRelease(&slot->mutex);
 	}
 	return pid;
@@ -73,11 +90,7 @@ is_invalid(ReplicationSlot *slot)
 	bool invalid;
 
 	SpinLockAcquire(&slot->mutex);
-#if PG_VERSION_NUM >= 160000
-	invalid = slot->data.invalidated != RS_INVAL_NONE;
-#else
-	invalid = slot->data.invalidated_at != InvalidXLogRecPtr;
-#endif
+	invalid = pgraft_slot_is_invalid(slot);
 	SpinLockRelease(&slot->mutex);
 	return invalid;
 }

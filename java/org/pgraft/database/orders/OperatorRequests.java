@@ -86,12 +86,12 @@ public final class OperatorRequests {
             case PAUSE -> new Accepted(pause(orders), 0);
             case RESUME -> new Accepted(resume(orders), 0);
             case DISABLE -> new Accepted(withoutPlans(orders.withMode(Mode.DISABLED)), 0);
-            case SWITCHOVER -> switchover(order.server(), state, cluster);
+            case SWITCHOVER -> switchover(order.server(), order.acceptLoss(), state, cluster);
             case SWITCH_SITE -> throw new IllegalArgumentException("SiteSwitch checks this order");
             case FAILOVER, FORCE_FAILOVER -> failover(order, state, cluster);
             case COPY -> copy(member(order.server(), cluster, names), state, cluster);
-            case RESTART -> new Accepted(restart(false, state, cluster, voters), 0);
-            case RESTART_PENDING -> new Accepted(restart(true, state, cluster, voters), 0);
+            case RESTART -> new Accepted(restart(false, order.acceptLoss(), state, cluster, voters), 0);
+            case RESTART_PENDING -> new Accepted(restart(true, order.acceptLoss(), state, cluster, voters), 0);
             case CANCEL_RESTART ->
                 new Accepted(RestartDecision.end(state, orders.restart().canceled()), 0);
         };
@@ -123,7 +123,8 @@ public final class OperatorRequests {
 
     /* ---------- switchover ---------- */
 
-    private Accepted switchover(String target, FailoverState state, Cluster cluster) throws PgraftException {
+    private Accepted switchover(String target, boolean acceptSlotLoss, FailoverState state, Cluster cluster)
+            throws PgraftException {
         final Orders orders = state.orders();
         final int named = target.isEmpty() ? 0 : member(target, cluster, names);
         requirePrimary(state, cluster, "Use pgraft_failover() if no server takes over.");
@@ -150,6 +151,8 @@ public final class OperatorRequests {
             }
         }
         final int successor = named != 0 ? named : successor(state, cluster);
+        new SlotLoss(cluster.reports().get(state.primary()), ("pgraft switchover " + target).strip(), acceptSlotLoss)
+                .requireCopies(cluster.reports().get(successor), names.apply(successor));
         return new Accepted(orders.withSuccessor(successor, false), successor);
     }
 
@@ -175,6 +178,8 @@ public final class OperatorRequests {
                                 !ReplayLag.isFar(server.end().position(), end))
                         .thenComparing(server -> server.replay().stall() == Stall.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
+                        .thenComparing(server -> server.slots()
+                                .hasCopiesOf(cluster.reports().get(state.primary()).slots()))
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(ServerReport::end)
                         .thenComparing(server -> -server.node()))
@@ -399,10 +404,11 @@ public final class OperatorRequests {
     /* ---------- rolling restart ---------- */
 
     /** A member that is down needs no restart. It gets the configuration when it starts. */
-    private Orders restart(boolean pendingOnly, FailoverState state, Cluster cluster, Set<Integer> voters)
+    private Orders restart(
+            boolean pendingOnly, boolean acceptSlotLoss, FailoverState state, Cluster cluster, Set<Integer> voters)
             throws PgraftException {
         if (state.orders().restart().isActive()) {
-            return state.orders();
+            return state.orders().withRestart(state.orders().restart().withSlotLoss(acceptSlotLoss));
         }
         requirePrimary(state, cluster, "Retry when there is a primary.");
         if (state.orders().paused()) {
@@ -427,7 +433,10 @@ public final class OperatorRequests {
                             : "These members do not respond: " + missing + ".",
                     missing.isEmpty() ? "Add a third member, which can be a witness." : "Start them first.");
         }
-        return state.orders().withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running));
+        SlotLoss.checkRestart(pendingOnly, acceptSlotLoss, state, cluster);
+        return state.orders()
+                .withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running)
+                        .withSlotLoss(acceptSlotLoss));
     }
 
     /* ---------- common checks ---------- */

@@ -11,8 +11,9 @@ import org.pgraft.shared.postgres.Preloads;
  * @param essential the {@link Missing#thing}s that prevent a switchover
  * @param others how many other things it lacks
  * @param preloads what the others must preload while this server is the primary
+ * @param slots its logical slots. A standby lacks those that only the primary has
  */
-public record Lacks(List<String> essential, int others, Preloads preloads) {
+public record Lacks(List<String> essential, int others, Preloads preloads, LogicalSlots slots) {
     /** Nothing is known to be missing. */
     public static final Lacks NONE = new Lacks(List.of(), 0);
 
@@ -29,12 +30,17 @@ public record Lacks(List<String> essential, int others, Preloads preloads) {
 
     /** For a server that preloads only pgraft. */
     public Lacks(List<String> essential, int others) {
-        this(essential, others, Preloads.NONE);
+        this(essential, others, Preloads.NONE, LogicalSlots.NONE);
     }
 
     /** The same for a server that preloads these libraries. */
     public Lacks with(Preloads libraries) {
-        return new Lacks(essential, others, libraries);
+        return new Lacks(essential, others, libraries, slots);
+    }
+
+    /** The same for a server with these slots. */
+    public Lacks with(LogicalSlots found) {
+        return new Lacks(essential, others, preloads, found);
     }
 
     static Lacks of(List<Missing> missing) {

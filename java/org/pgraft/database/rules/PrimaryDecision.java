@@ -577,6 +577,7 @@ public final class PrimaryDecision {
                         .thenComparing(server -> server.serving().fault() == Fault.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.member().priority())
+                        .thenComparing(server -> server.slots().kept(server.node() == state.lastPrimary()))
                         .thenComparing(server -> -server.node()))
                 .filter(winner -> hasAllData(winner, servers));
     }

@@ -6,6 +6,7 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.LeaderView.Server;
 import org.pgraft.database.rules.Replay.Stall;
@@ -25,6 +26,7 @@ import org.pgraft.node.proto.FailoverProtos.FlushedWalProto;
 import org.pgraft.node.proto.FailoverProtos.LacksProto;
 import org.pgraft.node.proto.FailoverProtos.LastingStateProto;
 import org.pgraft.node.proto.FailoverProtos.LeaderViewProto;
+import org.pgraft.node.proto.FailoverProtos.LogicalSlotsProto;
 import org.pgraft.node.proto.FailoverProtos.ObstacleProto;
 import org.pgraft.node.proto.FailoverProtos.RespondingServerProto;
 import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
@@ -179,11 +181,26 @@ final class ReportCodec {
         return LacksProto.newBuilder()
                 .addAllEssential(lacks.essential())
                 .setOthers(lacks.others())
-                .addAllPreloads(lacks.preloads().names());
+                .addAllPreloads(lacks.preloads().names())
+                .setSlots(write(lacks.slots()));
     }
 
     private static Lacks read(LacksProto in) {
-        return new Lacks(in.getEssentialList(), in.getOthers(), new Preloads(in.getPreloadsList()));
+        return new Lacks(
+                in.getEssentialList(), in.getOthers(), new Preloads(in.getPreloadsList()), read(in.getSlots()));
+    }
+
+    private static LogicalSlotsProto.Builder write(LogicalSlots slots) {
+        return LogicalSlotsProto.newBuilder()
+                .setFailover(slots.failover())
+                .setDigest(slots.digest())
+                .setLocal(slots.local())
+                .setFirstLocal(slots.firstLocal())
+                .setCopying(slots.copying());
+    }
+
+    private static LogicalSlots read(LogicalSlotsProto in) {
+        return new LogicalSlots(in.getFailover(), in.getDigest(), in.getLocal(), in.getFirstLocal(), in.getCopying());
     }
 
     static LeaderViewProto.Builder write(LeaderView view) {

@@ -8,6 +8,7 @@ import java.util.Set;
 import java.util.function.IntPredicate;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.RollingRestart.Method;
 import org.pgraft.database.rules.RollingRestart.Prepared;
 import org.pgraft.database.rules.RollingRestart.Turn;
@@ -208,7 +209,14 @@ public record RestartDecision(
         }
         final List<Integer> ready =
                 candidates.stream().filter(this::canTakeOver).toList();
-        return ready.stream()
+        final List<Integer> withSlots = ready.stream()
+                .filter(node -> order().acceptSlotLoss() || slots(node).replaces(own.slots()))
+                .toList();
+        if (withSlots.isEmpty() && !ready.isEmpty()) {
+            return Step.waitFor("a standby with copies of all logical replication slots; to continue without them, run"
+                    + " pgraft restart --accept-slot-loss");
+        }
+        return withSlots.stream()
                 .filter(node -> seen.servers()
                         .get(node)
                         .lacks()
@@ -216,6 +224,7 @@ public record RestartDecision(
                         .isEmpty())
                 .max(Comparator.comparing(
                                 (Integer node) -> seen.servers().get(node).lacks(), Lacks.PREFERENCE)
+                        .thenComparing(node -> slots(node).hasCopiesOf(own.slots()))
                         .thenComparing(node -> seen.servers().get(node).priority())
                         .thenComparing(node -> -node))
                 .map(successor -> Step.propose(take(Method.SWITCHOVER).withSuccessor(successor, false)))
@@ -223,6 +232,10 @@ public record RestartDecision(
                         ready.isEmpty()
                                 ? "a standby that can take over"
                                 : "a standby that has the locales and libraries of the databases"));
+    }
+
+    private LogicalSlots slots(int node) {
+        return seen.servers().get(node).lacks().slots();
     }
 
     private Step primaryInTurn() {

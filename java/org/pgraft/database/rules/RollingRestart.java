@@ -9,11 +9,18 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * @param id the version of the state that has recorded the order; 0 if there is none
  * @param pendingOnly whether servers that need no restart are left out
+ * @param acceptSlotLoss whether the next primary may lack logical slots
  * @param servers node ids of the servers that have not finished
  * @param result remains until the next order
  */
 public record RollingRestart(
-        long id, boolean pendingOnly, Set<Integer> servers, Prepared prepared, Turn turn, Result result) {
+        long id,
+        boolean pendingOnly,
+        boolean acceptSlotLoss,
+        Set<Integer> servers,
+        Prepared prepared,
+        Turn turn,
+        Result result) {
     /** No restart was ordered. */
     public static final RollingRestart NONE = begin(0, false, Set.of());
 
@@ -59,8 +66,13 @@ public record RollingRestart(
     }
 
     public static RollingRestart begin(long id, boolean pendingOnly, Set<Integer> servers) {
-        return new RollingRestart(
-                id, pendingOnly, servers, new Prepared(0, WalEnd.EMPTY), Turn.NONE, new Result(Set.of(), Set.of(), 0));
+        final Result empty = new Result(Set.of(), Set.of(), 0);
+        return new RollingRestart(id, pendingOnly, false, servers, new Prepared(0, WalEnd.EMPTY), Turn.NONE, empty);
+    }
+
+    /** An operator can also accept the loss later, but cannot withdraw that. */
+    public RollingRestart withSlotLoss(boolean accepted) {
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss || accepted, servers, prepared, turn, result);
     }
 
     /** Whether servers are still to restart. */
@@ -94,36 +106,37 @@ public record RollingRestart(
     }
 
     RollingRestart with(Prepared next) {
-        return new RollingRestart(id, pendingOnly, servers, next, turn, result);
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss, servers, next, turn, result);
     }
 
     RollingRestart with(Turn next) {
-        return new RollingRestart(id, pendingOnly, servers, prepared, next, result);
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss, servers, prepared, next, result);
     }
 
     RollingRestart with(int node) {
         final Set<Integer> more = new HashSet<>(servers);
         more.add(node);
-        return new RollingRestart(id, pendingOnly, more, prepared, turn, result);
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss, more, prepared, turn, result);
     }
 
     RollingRestart without(int node) {
         final Set<Integer> others = new HashSet<>(servers);
         others.remove(node);
-        return new RollingRestart(id, pendingOnly, others, prepared, turn.node() == node ? Turn.NONE : turn, result);
+        return new RollingRestart(
+                id, pendingOnly, acceptSlotLoss, others, prepared, turn.node() == node ? Turn.NONE : turn, result);
     }
 
     RollingRestart stoppedAt(int node) {
         final Result last = new Result(result.restarted(), isActive() ? servers : result.canceled(), node);
-        return new RollingRestart(id, pendingOnly, Set.of(), prepared, Turn.NONE, last);
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss, Set.of(), prepared, Turn.NONE, last);
     }
 
     /** A server has restarted, and counts again. */
     RollingRestart finishedBy(int node) {
         final Set<Integer> restarted = new HashSet<>(result.restarted());
         restarted.add(node);
-        return new RollingRestart(id, pendingOnly, servers, prepared, turn, new Result(restarted, Set.of(), 0))
-                .without(node);
+        final Result next = new Result(restarted, Set.of(), 0);
+        return new RollingRestart(id, pendingOnly, acceptSlotLoss, servers, prepared, turn, next).without(node);
     }
 
     /** Also forgets a failure. It does not change a restart that has ended otherwise. */

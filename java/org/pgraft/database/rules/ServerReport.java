@@ -4,6 +4,7 @@ import java.util.Map;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -281,6 +282,11 @@ public record ServerReport(
     public boolean knowsEndWithoutReplay() {
         return (role == Role.FAILED || replay().stall() != Stall.NONE)
                 && !replay().received().equals(WalEnd.EMPTY);
+    }
+
+    /** See {@link Lacks}. */
+    public LogicalSlots slots() {
+        return serving.lacks().slots();
     }
 
     /** Whether its files went back in time. It then neither wins an election nor counts in one. */

@@ -127,6 +127,7 @@ final class StateCodec {
         return RollingRestartProto.newBuilder()
                 .setId(restart.id())
                 .setPendingOnly(restart.pendingOnly())
+                .setAcceptSlotLoss(restart.acceptSlotLoss())
                 .addAllServers(sorted(restart.servers()))
                 .setPreparedVersion(restart.prepared().configVersion())
                 .setPreparedWal(write(restart.prepared().wal()))
@@ -143,6 +144,7 @@ final class StateCodec {
         return new RollingRestart(
                 in.getId(),
                 in.getPendingOnly(),
+                in.getAcceptSlotLoss(),
                 Set.copyOf(in.getServersList()),
                 new RollingRestart.Prepared(in.getPreparedVersion(), read(in.getPreparedWal())),
                 new RollingRestart.Turn(

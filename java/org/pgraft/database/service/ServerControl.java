@@ -15,6 +15,7 @@ import org.pgraft.database.rules.ReplacedFiles;
 import org.pgraft.database.rules.ServerDecision;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.rules.SlotValidity;
 import org.pgraft.database.server.PostgresServer;
 import org.pgraft.database.server.PostgresServer.Action;
 import org.pgraft.node.runtime.BootClock;
@@ -47,6 +48,7 @@ final class ServerControl {
     private final BooleanSupplier isBehind;
     private final Consumer<FailoverState> propose;
     private final BootClock clock;
+    private final SlotValidity slots = new SlotValidity();
 
     private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
     private boolean needsRestart;
@@ -121,6 +123,7 @@ final class ServerControl {
         }
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
+        server.firstValidSlot(slots.firstValid(state, own));
         final Desired next =
                 decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
         decide(next);

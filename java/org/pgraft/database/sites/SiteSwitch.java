@@ -3,6 +3,7 @@ package org.pgraft.database.sites;
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
+import org.pgraft.database.orders.SlotLoss;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
@@ -39,9 +40,10 @@ public record SiteSwitch(
     /**
      * Returns the orders with this switch.
      *
+     * @param acceptSlotLoss whether the next primary may lack logical slots
      * @throws PgraftException if it is refused, with the reason
      */
-    public Orders to(String site) throws PgraftException {
+    public Orders to(String site, boolean acceptSlotLoss) throws PgraftException {
         final Orders orders = state.orders();
         final Sites sites = orders.sites();
         if (!sites.all().contains(site)) {
@@ -66,6 +68,7 @@ public record SiteSwitch(
         }
         requireMajority();
         requireCandidates(site);
+        requireSlots(site, acceptSlotLoss);
         requireTests(site);
         return orders.with(sites.withTarget(site));
     }
@@ -140,6 +143,18 @@ public record SiteSwitch(
                     message,
                     "Its commits would be on one server only, but pgraft.durability is \"strict\".",
                     "Add a server to the site.");
+        }
+    }
+
+    /** The successor is chosen later, so each server that can be chosen needs the slots. */
+    private void requireSlots(String site, boolean acceptLoss) throws PgraftException {
+        final SlotLoss loss =
+                new SlotLoss(cluster.reports().get(state.primary()), "pgraft switchover --site " + site, acceptLoss);
+        for (int node : state.orders().sites().members(site)) {
+            final ServerReport server = cluster.reports().get(node);
+            if (server.member().site().mayLead()) {
+                loss.requireCopies(server, names.apply(node));
+            }
         }
     }
 

@@ -39,6 +39,9 @@ public final class RestartCommand implements Action {
     @Option(names = "--cancel", description = "Restart no further server.")
     private boolean cancel;
 
+    @Mixin
+    private SlotLossOption slotLoss;
+
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         if (cancel && pendingOnly) {
@@ -55,7 +58,7 @@ public final class RestartCommand implements Action {
                 out.field("canceled", canceled);
                 return;
             }
-            ordered = session.is("SELECT pgraft_restart($1)", pendingOnly);
+            ordered = session.is("SELECT pgraft_restart($1, $2)", pendingOnly, slotLoss.isAccepted());
             if (!ordered) {
                 out.say("a rolling restart is already in progress");
             }

@@ -3,6 +3,8 @@ package org.pgraft.tool.cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -46,6 +48,9 @@ public final class SwitchoverCommand implements Action {
             description = "Let this site take over: the primary and the votes move there.")
     private String site;
 
+    @Mixin
+    private SlotLossOption slotLoss;
+
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         if (site != null && name != null) {
@@ -66,10 +71,16 @@ public final class SwitchoverCommand implements Action {
             final Member wanted = name == null ? null : members.named(Members.resolve(target, name));
             final Members servers = Members.withServers(session);
             old = servers.primary().map(Member::name).orElse(null);
+            final String named = wanted == null ? null : wanted.serverName();
             successor = wanted != null && wanted.name().equals(old)
                     ? old
-                    : members.named(session.text(
-                                    "SELECT pgraft_switchover($1)", wanted == null ? null : wanted.serverName()))
+                    : members.named(repeat(
+                                    () -> session.text(
+                                            "SELECT pgraft_switchover($1, $2)", named, slotLoss.isAccepted()),
+                                    () -> old != null
+                                            && Members.withServers(session).isPrimary(old),
+                                    limit.or(USUAL_LIMIT),
+                                    out))
                             .name();
             if (!successor.equals(old) && servers.named(successor).hint() != null) {
                 Output.warn(successor + ": " + servers.named(successor).detail());
@@ -114,7 +125,11 @@ public final class SwitchoverCommand implements Action {
                     .isPresent()) {
                 out.say("site " + site + " is already active");
             } else {
-                orderSwitch(session, out);
+                repeat(
+                        () -> session.text("SELECT pgraft_switch_site($1, $2)", site, slotLoss.isAccepted()),
+                        () -> true,
+                        limit.or(SITE_LIMIT),
+                        out);
                 out.say("site " + site + " takes over");
             }
         }
@@ -151,13 +166,18 @@ public final class SwitchoverCommand implements Action {
         FaultTolerance.of(progress.servers()).report(out);
     }
 
-    /** Repeats the order while it is not accepted, for example because the members still test their connections. */
-    private void orderSwitch(Session session, Output out) throws IOException, InterruptedException {
-        final long deadline = System.nanoTime() + limit.or(SITE_LIMIT).toNanos();
+    /**
+     * Repeats an order while it is not accepted, for example because the members still test their connections, or copy
+     * replication slots. Returns its result.
+     *
+     * @param wanted whether the order still means the same. After a failover, a switchover would move another primary
+     */
+    private static String repeat(Supplier<String> order, BooleanSupplier wanted, Duration patience, Output out)
+            throws InterruptedException {
+        final long deadline = System.nanoTime() + patience.toNanos();
         for (boolean first = true; ; first = false) {
             try {
-                session.rows("SELECT pgraft_switch_site($1)", site);
-                return;
+                return order.get();
             } catch (ToolException e) {
                 if (!"PGR01".equals(e.sqlState()) || System.nanoTime() - deadline >= 0) {
                     throw e;
@@ -165,8 +185,11 @@ public final class SwitchoverCommand implements Action {
                 if (first) {
                     out.say("waiting: " + e.getMessage() + (e.detail() == null ? "" : ". " + e.detail()));
                 }
+                Thread.sleep(REPEAT_MILLIS);
+                if (!wanted.getAsBoolean()) {
+                    throw e;
+                }
             }
-            Thread.sleep(REPEAT_MILLIS);
         }
     }
 

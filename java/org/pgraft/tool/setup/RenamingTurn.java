@@ -2,8 +2,10 @@ package org.pgraft.tool.setup;
 
 import java.io.IOException;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.FaultTolerance;
@@ -22,9 +24,13 @@ final class RenamingTurn {
     /** Standbys that wait go first. Otherwise each server could have to switch over. */
     private static final int PRIMARY_DELAY_SECONDS = 5;
 
+    /** The order of a switchover is repeated once per second. */
+    private static final int REFUSALS_MAX = 100;
+
     private final Output out;
     private String lease;
     private int calmSeconds;
+    private int refusals;
 
     RenamingTurn(Output out) {
         this.out = out;
@@ -54,18 +60,24 @@ final class RenamingTurn {
         });
     }
 
+    /** Just after an upgrade, the standbys still copy the logical slots. So the order can be refused for some time. */
     private void handOver(Session session) {
-        final String slots = session.text("""
-                SELECT string_agg(slot_name, ', ') FROM pg_replication_slots s
-                 WHERE slot_type = 'logical' AND NOT temporary AND to_jsonb(s) ->> 'failover' IS DISTINCT FROM 'true'
-                """);
-        if (slots != null) {
-            release(session);
-            throw ToolException.failed(
-                    "the new name needs a switchover, which would lose these replication slots: " + slots,
-                    "Give them the option failover, or run pgraft switchover yourself. Then repeat the command.");
+        try {
+            out.progress(session.limit(Primary.PATIENCE).text("SELECT pgraft_switchover()") + " takes over");
+            refusals = 0;
+        } catch (ToolException e) {
+            if (e.status() == ExitStatus.UNKNOWN) {
+                throw e;
+            }
+            if (!e.isTemporary() || ++refusals > REFUSALS_MAX) {
+                release(session);
+                throw ToolException.failed(
+                                "the new name needs a switchover, but " + e.getMessage(),
+                                Objects.toString(e.hint(), "Run pgraft switchover.") + " Then repeat the command.")
+                        .withDetail(e.detail());
+            }
+            out.progress("waiting: " + e.getMessage());
         }
-        out.progress(session.limit(Primary.PATIENCE).text("SELECT pgraft_switchover()") + " takes over");
     }
 
     /** With fewer than three votes, the time never gets better. */

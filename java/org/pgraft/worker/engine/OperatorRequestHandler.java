@@ -139,7 +139,8 @@ final class OperatorRequestHandler {
     private OperatorRequests.Accepted check(FailoverRequest.Order order, FailoverState state) throws PgraftException {
         return order.kind() == FailoverRequest.Kind.SWITCH_SITE
                 ? new OperatorRequests.Accepted(
-                        new SiteSwitch(state, failover.cluster(state), voters.get(), limits, names).to(order.server()),
+                        new SiteSwitch(state, failover.cluster(state), voters.get(), limits, names)
+                                .to(order.server(), order.acceptLoss()),
                         0)
                 : requests.check(order, state, failover.cluster(state), voters.get());
     }

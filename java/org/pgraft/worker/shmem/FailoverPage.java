@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.prewarm.BufferPool;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryQuorum;
@@ -29,6 +30,7 @@ import org.pgraft.worker.shmem.Headers.PgraftBuffers;
 import org.pgraft.worker.shmem.Headers.PgraftFailover;
 import org.pgraft.worker.shmem.Headers.PgraftFailoverAction;
 import org.pgraft.worker.shmem.Headers.PgraftGuard;
+import org.pgraft.worker.shmem.Headers.PgraftLogicalSlots;
 import org.pgraft.worker.shmem.Headers.PgraftMaintenance;
 import org.pgraft.worker.shmem.Headers.PgraftMembership;
 import org.pgraft.worker.shmem.Headers.PgraftPeerServer;
@@ -70,6 +72,8 @@ public final class FailoverPage implements PostgresServer {
         PgraftFailover.REPLAYING,
         PgraftFailover.READABLE,
         PgraftFailover.PROBLEM,
+        PgraftFailover.LOGICAL_SLOTS + PgraftLogicalSlots.DIGEST,
+        PgraftFailover.LOGICAL_SLOTS + PgraftLogicalSlots.LOCAL,
         PgraftFailover.MAINTENANCE + PgraftMaintenance.RESTART_PENDING
     };
 
@@ -156,7 +160,8 @@ public final class FailoverPage implements PostgresServer {
                         ? new ServerReport.Upstream(
                                 read(PgraftFailover.RECEIVING) != 0, read(PgraftFailover.ENDED_EPOCH))
                         : ServerReport.Upstream.NONE,
-                (role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE).with(databases.lacks()),
+                (role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE)
+                        .with(databases.lacks().with(logicalSlots())),
                 Activity.STARTING.condition(),
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
@@ -170,6 +175,21 @@ public final class FailoverPage implements PostgresServer {
         return promised > 0 && read(PgraftFailover.RECEIVED_PROMISE) >= promised
                 ? new WalEnd(read(PgraftFailover.RECEIVED_EPOCH), received())
                 : WalEnd.EMPTY;
+    }
+
+    private LogicalSlots logicalSlots() {
+        final int at = PgraftFailover.LOGICAL_SLOTS;
+        return new LogicalSlots(
+                (int) read(at + PgraftLogicalSlots.FAILOVER),
+                read(at + PgraftLogicalSlots.DIGEST),
+                (int) read(at + PgraftLogicalSlots.LOCAL),
+                memory.readText(page + at + PgraftLogicalSlots.FIRST_LOCAL, PgraftLogicalSlots.FIRST_LOCAL_LENGTH),
+                read(at + PgraftLogicalSlots.COPYING) != 0);
+    }
+
+    @Override
+    public void firstValidSlot(long position) {
+        write(PgraftFailover.FIRST_VALID_SLOT, position);
     }
 
     private Role role() {

@@ -27,7 +27,7 @@ public record Tool(List<String> options) {
     }
 
     /** For the cluster of several servers, in one connection string. */
-    static Tool through(List<TestNode> nodes) {
+    public static Tool through(List<TestNode> nodes) {
         List<String> clients =
                 nodes.stream().map(node -> node.host().clientAddress()).toList();
         String hosts = clients.stream()

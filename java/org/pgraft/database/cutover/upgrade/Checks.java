@@ -2,6 +2,8 @@ package org.pgraft.database.cutover.upgrade;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.HashSet;
+import java.util.Set;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.datadir.Tablespaces;
@@ -102,6 +104,7 @@ record Checks(Job job, NewRelease next) {
         final OwnServer server = job.server();
         final boolean kept = job.running().number() >= KEEPS_REPLICATION;
         final String loses = "pg_upgrade of PostgreSQL " + job.running().number() + " would lose ";
+        final Set<String> read = new HashSet<>();
         for (String row : server.rows("SELECT active, slot_name" + LOGICAL_SLOTS)) {
             final String slot = "replication slot \"" + row.substring(2) + "\"";
             job.mustConvert();
@@ -111,6 +114,8 @@ record Checks(Job job, NewRelease next) {
                 job.error(
                         "nobody reads " + slot + ", and pg_upgrade fails if it has unread WAL",
                         "Start its subscriber, or drop it.");
+            } else {
+                read.add(row.substring(2));
             }
         }
         for (String slot : server.rows(
@@ -122,9 +127,16 @@ record Checks(Job job, NewRelease next) {
         }
         for (String slot : server.rows("SELECT slot_name" + LOGICAL_SLOTS
                 + " AND active AND pg_current_wal_lsn() - confirmed_flush_lsn > " + LAG_BYTES_MAX)) {
+            read.remove(slot);
             job.error(
                     "the subscriber of replication slot \"" + slot + "\" is far behind",
                     "Wait until it has caught up.");
+        }
+        for (String slot : SlotReaders.findSlow(server, read)) {
+            job.error(
+                    "the subscriber of replication slot \"" + slot + "\" confirms too rarely or too late, and"
+                            + " pg_upgrade fails if the slot has unread WAL",
+                    "Let it confirm its position each second, also without changes, or drop the slot.");
         }
         for (String origin : server.rows("SELECT roname FROM pg_replication_origin WHERE roname !~ '^pg_'")) {
             job.error(

@@ -186,7 +186,7 @@ final class SiteSimulation {
                                 generation.voters,
                                 new SiteSwitch.Limits(300, 1000, false),
                                 String::valueOf)
-                        .to(target.site));
+                        .to(target.site, false));
             } catch (PgraftException refused) {
                 events.add("switch refused");
             }

@@ -6,12 +6,13 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.shared.postgres.WalEnd;
 
-/** Elections between servers that lack locales or libraries. Without that, server 2 would win. */
+/** Elections between servers that lack locales, libraries or slots. Without that, server 2 would win. */
 final class LackingServerTest extends PrimaryDecisionFixture {
     private static final Lacks LOCALE = new Lacks(List.of("the locale"), 0);
 
@@ -37,6 +38,24 @@ final class LackingServerTest extends PrimaryDecisionFixture {
     void when_a_lacking_server_has_more_data_then_it_wins() {
         lacks.put(2, LOCALE);
         assertEquals(2, winner(400, Set.of()));
+    }
+
+    @Test
+    void when_servers_have_the_same_data_then_the_one_with_ready_slots_wins() {
+        lacks.put(3, Lacks.NONE.with(new LogicalSlots(1, 7, 0, "", true)));
+        assertEquals(3, winner(500, Set.of()));
+    }
+
+    @Test
+    void when_only_a_server_with_less_data_has_ready_slots_then_the_other_one_wins_at_once() {
+        lacks.put(3, Lacks.NONE.with(new LogicalSlots(1, 7, 0, "", true)));
+        assertEquals(2, winner(400, Set.of()));
+    }
+
+    @Test
+    void when_a_standby_has_a_slot_that_is_no_copy_then_it_is_not_preferred() {
+        lacks.put(3, Lacks.NONE.with(new LogicalSlots(0, 0, 1, "left_over", true)));
+        assertEquals(2, winner(500, Set.of()));
     }
 
     @Test

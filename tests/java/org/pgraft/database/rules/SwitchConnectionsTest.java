@@ -8,6 +8,8 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.condition.Activity;
+import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
 import org.pgraft.database.sites.SiteSwitch;
@@ -75,6 +77,17 @@ final class SwitchConnectionsTest extends PrimaryDecisionFixture {
         assertEquals("b", switchSite().sites().target());
     }
 
+    @Test
+    void when_the_other_site_lacks_a_logical_slot_then_the_switch_needs_the_consent_of_the_operator() throws Exception {
+        add(ReportBuilder.standby(2).site(site("a", Map.of(3, true))));
+        add(ReportBuilder.primary(1)
+                .site(site("a", Map.of(2, true, 3, true)))
+                .serving(reports.get(1).serving().with(Lacks.NONE.with(new LogicalSlots(1, 7, 0, "", true)))));
+
+        assertEquals("server \"n3\" copies no replication slots", refusal().message());
+        assertEquals("b", switchSite(true).sites().target());
+    }
+
     private void addPrimary(Map<Integer, Standby> standbys) {
         add(ReportBuilder.primary(1)
                 .site(site("a", Map.of(2, true, 3, true)))
@@ -91,8 +104,12 @@ final class SwitchConnectionsTest extends PrimaryDecisionFixture {
     }
 
     private Orders switchSite() throws PgraftException {
+        return switchSite(false);
+    }
+
+    private Orders switchSite(boolean acceptSlotLoss) throws PgraftException {
         SiteSwitch.Limits limits = new SiteSwitch.Limits(300, 1000, false);
-        return new SiteSwitch(state, cluster(), Set.of(1, 2), limits, node -> "n" + node).to("b");
+        return new SiteSwitch(state, cluster(), Set.of(1, 2), limits, node -> "n" + node).to("b", acceptSlotLoss);
     }
 
     private Failure refusal() {

@@ -23,6 +23,7 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Cutover;
@@ -231,6 +232,7 @@ final class MessagesTest {
                         new RollingRestart(
                                 number() | 1,
                                 flag(),
+                                flag(),
                                 Set.of(id()),
                                 new RollingRestart.Prepared(number(), new WalEnd(number(), number())),
                                 new RollingRestart.Turn(id(), number(), any(RollingRestart.Method.values())),
@@ -288,7 +290,11 @@ final class MessagesTest {
     }
 
     private Lacks lacks() {
-        return new Lacks(List.of(text()), id(), Preloads.parse("library" + id()));
+        return new Lacks(
+                List.of(text()),
+                id(),
+                Preloads.parse("library" + id()),
+                new LogicalSlots(id(), number(), id(), text(), flag()));
     }
 
     private LeaderView view() {

@@ -142,7 +142,8 @@ final class CloudDiskTest extends ClusterTest {
 
         TableLoad load = TableLoad.during(cluster, 2, 10, PATIENT, running -> {
             running.awaitMore(10);
-            cluster.switchOver(primary);
+            primary.rows("SELECT pgraft_switchover(accept_slot_loss => true)");
+            cluster.successorOf(primary);
             running.awaitMore(10);
         });
 

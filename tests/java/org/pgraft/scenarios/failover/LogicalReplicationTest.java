@@ -1,21 +1,27 @@
 package org.pgraft.scenarios.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+import static org.pgraft.scenarios.MachinesFixture.assertContains;
+import static org.pgraft.scenarios.Step.inBackground;
 
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Output;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Another server subscribes to a table of the cluster. */
@@ -38,7 +44,13 @@ final class LogicalReplicationTest extends ClusterTest {
                 .text()
                 .strip();
         assumeTrue(Integer.parseInt(version) >= versionMin, "needs PostgreSQL " + versionMin);
-        cluster.form();
+        if ("async".equals(settings.get("pgraft.durability"))) {
+            cluster.startAll();
+            cluster.primary().rows("CREATE EXTENSION pgraft");
+            cluster.awaitReplay();
+        } else {
+            cluster.form();
+        }
         try (Session session = cluster.awaitSession()) {
             session.run("CREATE TABLE load (number int PRIMARY KEY)");
             session.run("CREATE PUBLICATION orders FOR TABLE load");
@@ -158,25 +170,173 @@ final class LogicalReplicationTest extends ClusterTest {
         }
     }
 
-    /** As PostgreSQL 15 and 16 need it. */
-    @Test
-    @Tag("long")
-    void when_the_slot_remains_on_the_old_primary_then_the_subscriber_copies_the_table_again() throws Exception {
-        FailoverCluster cluster = publishers(0, Map.of());
-        TestNode subscriber = subscriber(cluster, "");
-        TestNode old = cluster.primary();
-        old.text("SELECT pgraft_switchover()");
-        Await.until("the old primary is a standby", () -> old.truth("SELECT pg_is_in_recovery()"));
-        cluster.primary().rows("INSERT INTO load VALUES (1)");
-
+    /** Follows the guide. */
+    private static void synchronizeAgain(
+            FailoverCluster cluster, TestNode subscriber, TestNode withSlot, String options) throws Exception {
         subscriber.rows("ALTER SUBSCRIPTION orders DISABLE");
         subscriber.rows("ALTER SUBSCRIPTION orders SET (slot_name = NONE)");
         subscriber.rows("DROP SUBSCRIPTION orders");
         subscriber.rows("TRUNCATE load");
-        subscribe(subscriber, cluster, "");
+        withSlot.rows("SELECT pg_drop_replication_slot('orders')");
+        subscribe(subscriber, cluster, options);
+        cluster.primary().rows("INSERT INTO load VALUES (0)");
+        awaitSameRows(cluster, subscriber);
+    }
+
+    private static void assertRefused(Tool tool, String reason, String... command) {
+        Output output = tool.run(command);
+        assertEquals(1, output.status(), output::text);
+        assertContains(output.text(), reason, "pgraft " + command[0] + " --accept-slot-loss");
+    }
+
+    /** All slots of PostgreSQL 15 and 16 are like this one. */
+    @Test
+    @Tag("long")
+    void when_a_slot_would_stay_on_the_old_primary_then_a_planned_command_needs_the_consent_of_the_operator()
+            throws Exception {
+        FailoverCluster cluster = publishers(0, Map.of());
+        TestNode subscriber = subscriber(cluster, "");
+        cluster.awaitRecordedQuorum();
+        Tool tool = Tool.through(cluster.nodes());
+        TestNode first = cluster.primary();
+
+        assertRefused(tool, "replication slot \"orders\"", "restart");
+        assertRefused(tool, "replication slot \"orders\"", "switchover");
+
+        tool.text("pause");
+        cluster.stop(first, "fast");
+        cluster.start(first);
+        assertEquals(first, cluster.primary());
+        tool.text("resume");
+        first.rows("INSERT INTO load VALUES (1)");
+        awaitSameRows(cluster, subscriber);
+        cluster.awaitRecordedQuorum();
+
+        tool.text("restart", "--accept-slot-loss");
+        assertNotEquals(first, cluster.primary());
+        synchronizeAgain(cluster, subscriber, first, "");
+
+        TestNode second = cluster.primary();
+        cluster.awaitRecordedQuorum();
+        tool.text("switchover", "--accept-slot-loss");
+        assertNotEquals(second, cluster.primary());
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_copy_of_a_slot_is_not_ready_then_a_switchover_waits_for_it() throws Exception {
+        FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of("hot_standby_feedback", "off"));
+        TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
+        cluster.awaitRecordedQuorum();
+        Tool tool = Tool.through(cluster.nodes());
+        TestNode old = cluster.primary();
+        assertRefused(tool, "copies no replication slots", "switchover");
+        assertContains(tool.run("doctor").text(), "copies no replication slots", "hot_standby_feedback = on");
+
+        // The copy is not ready while the slot is older than the standby's data.
+        subscriber.rows("ALTER SUBSCRIPTION orders DISABLE");
+        old.rows("INSERT INTO load VALUES (1)");
+        cluster.awaitReplay();
+        for (TestNode node : cluster.nodes()) {
+            node.rows("ALTER SYSTEM SET hot_standby_feedback = on");
+            node.reload();
+        }
+        Output late = Await.value(
+                "the switchover waits", () -> tool.run("switchover", "--timeout", "2"), output -> output.status() != 1);
+        assertContains(late.text(), "waiting: ", "SELECT pg_log_standby_snapshot()");
+        assertEquals(old, cluster.primary());
+
+        Future<Void> switchover = inBackground(() -> tool.text("switchover"));
+        subscriber.rows("ALTER SUBSCRIPTION orders ENABLE");
+        Await.until("the switchover has ended", () -> {
+            if (!switchover.isDone()) {
+                old.text("SELECT pg_log_standby_snapshot() WHERE NOT pg_is_in_recovery()");
+            }
+            return switchover.isDone();
+        });
+        switchover.get();
+        assertNotEquals(old, cluster.primary());
         cluster.primary().rows("INSERT INTO load VALUES (2)");
         awaitSameRows(cluster, subscriber);
-        old.rows("SELECT pg_drop_replication_slot('orders')");
+    }
+
+    /** The subscriber then asks for a position that the next primary reaches only after many commits. */
+    private static void publishMuch(TestNode primary, TestNode subscriber) throws Exception {
+        primary.rows("INSERT INTO load SELECT generate_series(1000, 20000)");
+        Await.until("the subscriber has the rows", () -> subscriber.number("SELECT count(*) FROM load") > 0);
+    }
+
+    private static void assertErrorAndRemedy(FailoverCluster cluster, TestNode subscriber, String options)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        primary.rows("INSERT INTO load VALUES (1)");
+        Await.until(
+                "the subscriber gets an error",
+                () -> subscriber.logged("This slot has been invalidated")
+                                + subscriber.logged("This replication slot has been invalidated")
+                        > 0);
+        assertContains(Tool.through(primary).run("doctor").text(), "SELECT pg_drop_replication_slot('orders')");
+        synchronizeAgain(cluster, subscriber, primary, options);
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_recovery_loses_commits_then_the_subscriber_gets_an_error_and_skips_nothing() throws Exception {
+        FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of());
+        TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
+        awaitCopies(cluster);
+        TestNode lost = cluster.primary();
+        TestNode survivor = cluster.standbys().get(0);
+        TestNode other = cluster.standbys().get(1);
+        cluster.stop(survivor, "fast");
+        cluster.awaitQuorumOf(lost, other);
+        publishMuch(lost, subscriber);
+        cluster.kill(other);
+        cluster.kill(lost);
+        cluster.start(survivor);
+
+        recover(survivor);
+
+        assertErrorAndRemedy(cluster, subscriber, "WITH (failover = true)");
+    }
+
+    private static void recover(TestNode survivor) throws InterruptedException {
+        Await.until(
+                "the recovery is accepted",
+                () -> Tool.through(survivor).run("recover", "--yes").status() == 0);
+    }
+
+    /** The survivor cannot know whether the lost members have continued without it. */
+    @Test
+    @Tag("long")
+    void when_the_primary_is_the_only_survivor_then_its_subscriber_gets_an_error_too() throws Exception {
+        FailoverCluster cluster = publishers(0, Map.of());
+        TestNode subscriber = subscriber(cluster, "");
+        TestNode survivor = cluster.primary();
+        for (TestNode standby : cluster.standbys()) {
+            cluster.kill(standby);
+        }
+
+        recover(survivor);
+
+        assertErrorAndRemedy(cluster, subscriber, "");
+    }
+
+    @Test
+    @Tag("long")
+    void when_an_asynchronous_failover_loses_commits_then_the_subscriber_gets_an_error() throws Exception {
+        FailoverCluster cluster =
+                publishers(FAILOVER_SLOTS, Map.of("pgraft.durability", "async", "pgraft.standby_timeout", "1h"));
+        TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
+        awaitCopies(cluster);
+        TestNode lost = cluster.primary();
+        PausedReceivers receivers = PausedReceivers.of(cluster);
+        publishMuch(lost, subscriber);
+        cluster.kill(lost);
+        receivers.end();
+        cluster.successorOf(lost);
+
+        assertErrorAndRemedy(cluster, subscriber, "WITH (failover = true)");
     }
 
     /** Otherwise, the subscriber could be ahead of the next primary, and would miss changes. */

@@ -8,7 +8,10 @@ import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.StalledClient;
 import org.pgraft.harness.TestNode;
 
 /** The checks and the rehearsal of a major upgrade report what would fail, while clients work. */
@@ -88,6 +91,49 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
         primary.rows("DROP EXTENSION citext; ALTER ROLE app SET session_preload_libraries = auto_explain");
         primary.rows("COMMIT PREPARED 'open'");
         primary.rows("SELECT pg_drop_replication_slot('unread')");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_reader_of_a_slot_confirms_rarely_then_the_rehearsal_fails_until_it_confirms_each_second()
+            throws Exception {
+        create(2, Map.of("wal_level", "logical"));
+        start(1);
+        TestNode primary = cluster.primary();
+        Assumptions.assumeTrue(primary.number("SHOW server_version_num") >= 170000, "needs PostgreSQL 17");
+        primary.rows("SELECT pg_create_logical_replication_slot('feed', 'test_decoding')");
+        try (StalledClient reader = StalledClient.connectForReplication(primary)) {
+            reader.send("START_REPLICATION SLOT feed LOGICAL 0/0").await("WalSenderWaitForWal");
+            primary.rows("INSERT INTO item DEFAULT VALUES");
+            assertContains(rehearsal(), "replication slot \"feed\" confirms too rarely", "each second");
+        }
+
+        // A subscription confirms often enough.
+        NodeHost host = primary.host();
+        TestNode subscriber = cluster.cluster().addServer("subscriber", Map.of("wal_retrieve_retry_interval", "1s"));
+        primary.rows("CREATE PUBLICATION items FOR TABLE item");
+        subscriber.rows("CREATE TABLE item (number int PRIMARY KEY, name text)");
+        subscriber.rows("CREATE SUBSCRIPTION items CONNECTION 'host=%s port=%d user=postgres' PUBLICATION items"
+                        .formatted(host.address(), host.serverPort())
+                + " WITH (failover, copy_data = off)");
+        String reader = "setsid \"$0/pg_recvlogical\" -h $1 -p $2 -U postgres -d postgres -S feed --start"
+                + " -F 1 -s 1 -f /dev/null </dev/null >/dev/null 2>&1 & echo $!";
+        String pid = host.run("sh", "-c", reader, host.binaries(), host.address(), Integer.toString(host.serverPort()))
+                .orFail("pg_recvlogical")
+                .text()
+                .strip();
+        try {
+            Await.until(
+                    "the slot has the new reader",
+                    () -> primary.truth(
+                            "SELECT count(*) = 1 FROM pg_stat_replication WHERE application_name = 'pg_recvlogical'"));
+            upgrades.run();
+        } finally {
+            host.run("sh", "-c", "kill $0", pid);
+        }
+        assertEquals(1, primary.number("SELECT count(*) FROM pg_replication_slots WHERE slot_name = 'feed'"));
+        primary.rows("INSERT INTO item (name) VALUES ('later')");
+        Await.until("the subscriber continues", () -> subscriber.number("SELECT count(*) FROM item") == 1);
     }
 
     /** {@code pg_upgrade --check} accepts this schema. */

@@ -137,7 +137,8 @@ final class WarningsTest extends ClusterTest {
                 "the standbys have reported all earlier transactions",
                 () -> former.truth("SELECT max(age(xmin)) < age(?::xid) FROM pg_replication_slots", last));
         former.rows("SELECT pg_create_logical_replication_slot('feed', 'pgoutput')");
-        cluster.switchOver(former);
+        former.rows("SELECT pgraft_switchover(accept_slot_loss => true)");
+        cluster.successorOf(former);
         cluster.awaitRecordedQuorum();
         TestNode primary = cluster.primary();
         Await.until(
