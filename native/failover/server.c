@@ -263,6 +263,7 @@ report(PgraftFailover *failover, bool standby, bool complete)
 	failover->kept_promise = waited;
 	failover->oldest_wal = oldest_wal();
 	failover->receiving = standby && pgraft_receiver_hears();
+	failover->worked |= failover->promotable && (failover->receiving || !standby);
 	pgraft_status_columns(failover->status_columns, timeline, end);
 	pgraft_delay_report();
 	pgraft_logical_slots_report();

@@ -323,6 +323,7 @@ typedef struct PgraftFailover
 
 	/* Not used by the engine. */
 	int64 probe_pid;
+	int64 worked;	/* since its start, the server has streamed, or was the primary */
 	int64 evicting; /* a standby admits no sessions, because they block replay */
 	int64 closing;	/* no new transactions, because another server takes over */
 

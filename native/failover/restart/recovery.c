@@ -25,13 +25,12 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "postmaster/startup.h"
-#include "utils/timestamp.h"
 
 #include "failover/settings/limits.h"
 #include "failover/restart/recovery.h"
 #include "shmem/shared.h"
 
-/* The pause before the next attempt doubles with each failure. */
+/* The pause before the next attempt doubles with each failure, until the server has worked again. */
 #define FIRST_PAUSE_S 5
 #define PAUSE_MAX_S	  300
 
@@ -55,10 +54,17 @@ static bool has_waited = false;
 
 /* ---------- startup process ---------- */
 
+/* A server streams only when it has replayed its own WAL, including the record at which it had failed. */
+static int
+failures_in_a_row(void)
+{
+	return PGRAFT_READ(pgraft_failover()->worked) != 0 ? 0 : failures;
+}
+
 static int
 pause_s(void)
 {
-	return Min(FIRST_PAUSE_S << Min(failures, 10), PAUSE_MAX_S);
+	return Min(FIRST_PAUSE_S << Min(failures_in_a_row(), 10), PAUSE_MAX_S);
 }
 
 /* After the crash of a process, PostgreSQL starts no worker until replay has begun. */
@@ -154,6 +160,7 @@ static void
 remember_wait(int code, Datum argument)
 {
 	has_waited = pgraft_recovery_has_failed();
+	failures = failures_in_a_row();
 }
 
 /* Called when the postmaster has created its shared memory. */
@@ -180,9 +187,6 @@ pgraft_recovery_prepare_start(bool crashed)
 
 	if (!has_waited && !crashed)
 		return;
-	/* Earlier failures do not count if the server has worked since then. */
-	if (GetCurrentTimestamp() - PgStartTime > USECS_PER_HOUR)
-		failures = 0;
 	snprintf(value, sizeof(value), "%d", Min(failures + 1, FAILURES_MAX));
 	(void) setenv(FAILURES_VARIABLE, value, 1);
 	if (!has_waited)

@@ -33,6 +33,7 @@ final class PostgresErrorsTest {
     @CsvSource(
             delimiter = '|',
             value = {
+                "out of shared memory | The next attempt has a larger lock table.",
                 "could not write to file \"pg_wal/xlogtemp.5\": No space left on device | Free disk space on n3.",
                 "directory \"/disk/a\" does not exist | Create the directory /disk/a on n3, or mount its disk.",
                 "required WAL directory \"pg_wal\" does not exist | Mount the disk of pg_wal on n3.",

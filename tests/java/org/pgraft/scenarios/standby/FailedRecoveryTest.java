@@ -2,11 +2,12 @@ package org.pgraft.scenarios.standby;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -22,20 +23,6 @@ import org.pgraft.scenarios.Folders;
 final class FailedRecoveryTest extends ClusterTest {
     @RegisterExtension
     static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of("wal_level", "logical"));
-
-    /**
-     * Each failure since the start of a server doubles the pause before its next attempt, also those of earlier tests.
-     */
-    @BeforeEach
-    void forgetFailures(FailoverCluster cluster) throws Exception {
-        for (TestNode standby : cluster.standbys()) {
-            if (standby.log().contains("recovery has failed")) {
-                cluster.stop(standby, "fast");
-                cluster.start(standby);
-                cluster.awaitRecordedQuorum();
-            }
-        }
-    }
 
     /** Returns why a server has failed, or null. */
     private static String failure(FailoverCluster cluster, TestNode node) throws Exception {
@@ -101,6 +88,47 @@ final class FailedRecoveryTest extends ClusterTest {
             assertEquals(List.of(), Folders.of(standby), "copies and replaced files");
         }
         primary.rows("DROP TABLESPACE space");
+    }
+
+    /** Returns the SQLSTATE with which a role fails to take all locks of a server. It keeps those that it got. */
+    private static String fillLockTable(Session session) {
+        return assertThrows(
+                        SQLException.class,
+                        () -> session.run("SELECT count(pg_advisory_lock(i)) FROM generate_series(1, 1000000) i"))
+                .getSQLState();
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_standby_has_worked_between_two_failures_then_the_pause_does_not_grow(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode standby = cluster.standbys().get(0);
+        String shortest = "LOG:  recovery has failed, next attempt in 5 s";
+        long before = standby.logged(shortest);
+        primary.rows("CREATE ROLE greedy LOGIN");
+        for (int i = 0; i < 2; i++) {
+            cluster.awaitReplay();
+            try (Session session = standby.connect("greedy")) {
+                assertEquals("53200", fillLockTable(session));
+                primary.rows("DO $$ BEGIN FOR i IN 1..100 LOOP"
+                        + " EXECUTE format('CREATE TABLE item_%s ()', txid_current() * 1000 + i); END LOOP; END $$");
+                awaitFailure(cluster, standby, "out of shared memory");
+            }
+            cluster.awaitStreaming();
+        }
+        assertEquals(before + 2, standby.logged(shortest));
+
+        // the remedy in docs/explanation/security.md
+        primary.rows("""
+            DO $$ BEGIN EXECUTE (
+              SELECT 'REVOKE EXECUTE ON FUNCTION ' || string_agg(oid::regprocedure::text, ', ') || ' FROM PUBLIC'
+                FROM pg_proc WHERE proname ~ '^pg_(try_)?advisory_(xact_)?lock'); END $$\
+            """);
+        cluster.awaitReplay();
+        try (Session session = standby.connect("greedy")) {
+            assertEquals("42501", fillLockTable(session));
+        }
     }
 
     /** After the crash of a process, PostgreSQL starts no worker until replay has begun. */
