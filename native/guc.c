@@ -183,6 +183,8 @@ define_failover(void)
 	define_text("pgraft.base_backup", "Base backups for new standbys and for restores.",
 				"A directory, or \"pgbackrest\". If empty, a new standby copies the primary.", NULL, "", PGC_SIGHUP,
 				GUC_SUPERUSER_ONLY, pgraft_check_base_backup);
+	define_number("pgraft.copy_rate", "How much data per second this server reads when it copies the primary.",
+				  "0 means no limit.", NULL, 0, 0, 1024 * 1024, PGC_SIGHUP, GUC_UNIT_KB);
 	define_text("pgraft.tablespace_mapping", "Directories for tablespaces whose directories on other members differ.",
 				"The format is \"/old=/new, ...\". An entry also applies to directories below.",
 				&pgraft_tablespace_mapping, "", PGC_POSTMASTER, 0, pgraft_tablespace_check_mapping);

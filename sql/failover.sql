@@ -50,10 +50,10 @@ COMMENT ON FUNCTION pgraft_failover_disable() IS
     'promote no other server from now on, and let all servers start without pgraft;'
     ' returns false if failover was already disabled';
 
-CREATE FUNCTION pgraft_reinit(target text) RETURNS boolean
+CREATE FUNCTION pgraft_reinit(target text, delete_first boolean DEFAULT false) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_reinit'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_reinit(text) IS
+COMMENT ON FUNCTION pgraft_reinit(text, boolean) IS
     'replace the data of a standby by a new copy of the primary; returns false if that was already requested';
 
 CREATE FUNCTION pgraft_primary() RETURNS text
@@ -174,7 +174,7 @@ REVOKE ALL ON FUNCTION
     pgraft_failover_pause(),
     pgraft_failover_resume(),
     pgraft_failover_disable(),
-    pgraft_reinit(text),
+    pgraft_reinit(text, boolean),
     pgraft_primary(),
     pgraft_failover_status(),
     pgraft_failover_history(),

@@ -110,7 +110,8 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_RESTART_PENDING = 7,
 	PGRAFT_ORDER_CANCEL_RESTART = 8,
 	PGRAFT_ORDER_SWITCH_SITE = 9,
-	PGRAFT_ORDER_FORCE_FAILOVER = 10
+	PGRAFT_ORDER_FORCE_FAILOVER = 10,
+	PGRAFT_ORDER_DELETE_AND_COPY = 11
 } PgraftFailoverOrder;
 
 /* States of a server that C needs.  org.pgraft.database.condition.ServerState has all. */

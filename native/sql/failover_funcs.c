@@ -156,7 +156,11 @@ pgraft_failover_disable(PG_FUNCTION_ARGS)
 Datum
 pgraft_reinit(PG_FUNCTION_ARGS)
 {
-	PG_RETURN_BOOL(order("pgraft_reinit()", PGRAFT_ORDER_COPY, server_argument(fcinfo, 0, "target"), false, NULL));
+	PgraftBytes target = server_argument(fcinfo, 0, "target");
+
+	pgraft_not_null(fcinfo, 1, "delete_first");
+	PG_RETURN_BOOL(order("pgraft_reinit()", PG_GETARG_BOOL(1) ? PGRAFT_ORDER_DELETE_AND_COPY : PGRAFT_ORDER_COPY,
+						 target, false, NULL));
 }
 
 Datum

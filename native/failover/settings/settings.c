@@ -88,7 +88,7 @@ pgraft_settings_force(void)
 
 	/* All WAL comes from the primary that was elected, and recovery never ends by itself. */
 	remove_recovery_target();
-	force("restore_command", "", FROM_PRIMARY "; pgraft uses the command only for backups and timelines");
+	force("restore_command", "", FROM_PRIMARY "; pgraft uses the command only for backups, copies and timelines");
 	force("recovery_target_timeline", "latest", FROM_PRIMARY);
 	/* An election would wait for the replay; see delay.c. */
 	if (may_become_primary())

@@ -31,6 +31,7 @@ SELECT pgraft_switch_site(NULL);
 SELECT pgraft_recover(NULL);
 SELECT pgraft_recover('');
 SELECT pgraft_reinit(NULL);
+SELECT pgraft_reinit('n2', NULL);
 SELECT * FROM pgraft_pooler_poll(NULL);
 SELECT * FROM pgraft_pooler_poll(repeat('x', 64));
 

@@ -99,8 +99,10 @@ public final class PostgresErrors {
     /** Errors of the attempt to rewind or replace the data directory. Many of them say what to do. */
     private static final List<Known> REBUILD = List.of(
             new Known(
-                    "free disk space|No space left on device",
-                    "Free disk space on {server}. The old files stay until the copy works."),
+                    "the copy (?:needs|was stopped)|pg_basebackup.*No space left on device",
+                    "Free disk space on {server}. If its old files use the space, run pgraft reinit {server}"
+                            + " --delete-first, which deletes them before the copy."),
+            new Known("free disk space|No space left on device", "Free disk space on {server}."),
             new Known(
                     "the primary runs PostgreSQL (\\S+),",
                     "Install PostgreSQL $1 on {server}. If {primary} has the wrong version and no data yet, install"
@@ -142,9 +144,12 @@ public final class PostgresErrors {
     /**
      * Explains how far the data directory is rewound or replaced.
      *
-     * @param progress what is done, without a hint
+     * @param progress what is done; it gets a hint if it has none
      */
     public static Condition rebuild(Condition progress, String primary) {
+        if (!progress.obstacle().hint().isEmpty()) {
+            return progress;
+        }
         final String text = progress.obstacle().cause();
         final String hint = switch (progress.state()) {
             case COPYING -> Activity.COPYING.condition().obstacle().hint();

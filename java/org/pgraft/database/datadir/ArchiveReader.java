@@ -56,6 +56,7 @@ public record ArchiveReader(Path data, String text) {
         }
     }
 
+    /** Asks for a file as {@link #history} does, and keeps it. */
     Answer fetch(String name, Path temporary) throws IOException, InterruptedException {
         final Path target = data.resolve(temporary);
         Files.createDirectories(target.getParent());

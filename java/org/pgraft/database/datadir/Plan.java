@@ -51,6 +51,12 @@ public record Plan(List<Step> steps) {
                 List.of(new Step(Action.OUT, replaced), new Step(Action.IN, copy), new Step(Action.MARK, copy)));
     }
 
+    /** Replaces the server's files by a server without data. */
+    static Plan makeRoom(String replaced, String empty) {
+        return new Plan(
+                List.of(new Step(Action.OUT, replaced), new Step(Action.CREATE, empty), new Step(Action.IN, empty)));
+    }
+
     /** Replaces the server's files by those of a cutover, which can have another release. */
     public static Plan cutOver(String replaced, String folder) {
         return new Plan(List.of(

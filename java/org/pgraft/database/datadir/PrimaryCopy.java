@@ -1,5 +1,6 @@
 package org.pgraft.database.datadir;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -7,10 +8,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntConsumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.pgraft.database.datadir.ServerFiles.Kind;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.FreeSpace;
@@ -31,14 +34,30 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
     private static final String MAY_CHECKPOINT = "SELECT pg_has_role('pg_checkpoint', 'USAGE')";
     private static final Pattern PROGRESS = Pattern.compile("\\((\\d+)%\\)");
 
+    /** The lowest rate that pg_basebackup accepts. */
+    private static final long RATE_KB_MIN = 32;
+
+    /** What a server without data needs for its catalog, and again for its WAL. */
+    private static final long EMPTY_BYTES = 32 << 20;
+
+    /** A copy has failed after the primary had sent a part of its files. */
+    static final class AbortedException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        AbortedException(IOException cause) {
+            super(cause.getMessage(), cause);
+        }
+    }
+
     /**
      * Takes a copy. When it returns, the copy is on disk.
      *
+     * @param rate bytes per second; 0 for no limit
      * @param percent receives the progress
      * @return the name of the folder
      * @throws IOException if there is no copy; the message is for operators
      */
-    String take(String primary, IntConsumer percent) throws IOException, InterruptedException {
+    String take(String primary, long rate, IntConsumer percent) throws IOException, InterruptedException {
         // A program of an earlier attempt can still run after a crash of the worker. It fails when its folder is gone.
         final String name = files.unused(Kind.NEW, WalEnd.EMPTY);
         files.delete(Kind.NEW);
@@ -52,18 +71,24 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
                 "--progress",
                 "--no-password"));
         final SourceServer source = SourceServer.of(programs, primary);
-        command.addAll(check(source, name));
+        if (rate > 0) {
+            command.add("--max-rate=" + Math.max(rate >> 10, RATE_KB_MIN) + "k");
+        }
+        command.addAll(check(source, name, new FreeSpace(), "the copy"));
         // The server writes this checkpoint at the pace of its disk. That of pg_basebackup then has little to do.
         if (source.query(MAY_CHECKPOINT).equals("t")) {
             source.query("CHECKPOINT");
         }
         Files.createDirectories(files.folders());
         Files.createDirectories(files.walFolders());
+        final AtomicBoolean begun = new AtomicBoolean();
         try {
-            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent));
+            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent.andThen(done -> {
+                begun.compareAndSet(false, done > 0);
+            })));
         } catch (IOException e) {
             files.delete(name);
-            throw e;
+            throw begun.get() ? new AbortedException(e) : e;
         }
         DurableFile.sync(files.folders());
         DurableFile.sync(files.walFolders());
@@ -77,6 +102,43 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
                 percent.accept(Integer.parseInt(progress.group(1)));
             }
         });
+    }
+
+    /**
+     * Checks that a copy can work after the present files are deleted.
+     *
+     * @throws IOException if it would fail; the message is for operators
+     */
+    void checkWithoutFiles(String primary) throws IOException, InterruptedException {
+        final Path wal = files.data().resolve("pg_wal");
+        final FreeSpace empty = new FreeSpace();
+        empty.add(files.data(), EMPTY_BYTES);
+        empty.add(wal, EMPTY_BYTES);
+        empty.require("a server without data", "It runs during the copy");
+        final List<Path> directories = new ArrayList<>(List.of(files.data().resolve("base"), wal));
+        for (Path tablespace : Tablespaces.directories(files.data())) {
+            directories.addAll(Tablespaces.files(tablespace, files.version()));
+        }
+        final FreeSpace space = new FreeSpace();
+        for (Path directory : directories) {
+            space.add(directory, -size(directory.toFile()));
+        }
+        check(
+                SourceServer.of(programs, primary),
+                files.unused(Kind.NEW, WalEnd.EMPTY),
+                space,
+                "in addition to the space of the present files, a copy");
+    }
+
+    /** Replay can delete a file at any time. */
+    private static long size(File file) {
+        return file.getName().equals(ServerFiles.WORK)
+                ? 0
+                : file.length()
+                        + Stream.ofNullable(file.listFiles())
+                                .flatMap(Stream::of)
+                                .mapToLong(PrimaryCopy::size)
+                                .sum();
     }
 
     /**
@@ -138,17 +200,21 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
         return commits.get();
     }
 
-    /** Returns further arguments for pg_basebackup. */
-    private List<String> check(SourceServer source, String name) throws IOException, InterruptedException {
+    /**
+     * Returns further arguments for pg_basebackup.
+     *
+     * @param user what needs the space, for the message
+     */
+    private List<String> check(SourceServer source, String name, FreeSpace space, String user)
+            throws IOException, InterruptedException {
         final String version = source.query(VERSION);
         if (!version.equals(files.version())) {
             throw new IOException(
                     "the primary runs PostgreSQL " + version + ", this server PostgreSQL " + files.version());
         }
         files.checkMounts();
-        final FreeSpace space = new FreeSpace();
         final List<String> arguments = mapping.prepare(source.rows(TABLESPACES), files, name, space);
-        space.require("the copy", "The present files stay until the copy works");
+        space.require(user, "Nothing was deleted");
         RewindCheck.checkWritable(files.data());
         source.checkCopy();
         return arguments;

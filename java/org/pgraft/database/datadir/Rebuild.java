@@ -11,6 +11,15 @@ import org.pgraft.shared.postgres.WalEnd;
 /** How failover rewinds or replaces the data of this server. One thread at a time calls the methods; none blocks. */
 public interface Rebuild {
     /**
+     * The WAL that a server needs next.
+     *
+     * @param slot name of its replication slot on the primary
+     * @param replayed how far it has replayed its own
+     * @param oldest start of the oldest WAL that the primary still has
+     */
+    record WalNeed(FailoverState state, String slot, long replayed, long oldest) {}
+
+    /**
      * Prepares the removal of the WAL that the primary does not have. It runs at the next restart. If it has failed
      * before, the server takes a copy instead.
      *
@@ -28,6 +37,26 @@ public interface Rebuild {
      * @return true if the copy is complete and the server must restart now to use it
      */
     boolean copy(String primary, Optional<WalEnd> end, FailoverState current);
+
+    /**
+     * Prepares a restart without data. The following {@link #copy} deletes the present files before it begins.
+     *
+     * @param primary connection string of the primary
+     * @param end see {@link ReplacedFiles#end}
+     * @return true if a copy is possible, and the server must restart now
+     */
+    boolean makeRoom(String primary, WalEnd end, FailoverState current);
+
+    /** Whether the files are a new copy that shall not be replaced, even if the primary has removed the next WAL. */
+    boolean keepsCopy();
+
+    /**
+     * Starts or continues to fetch the WAL that follows a new copy. Has no effect on a server that has streamed. Ends
+     * {@link #copied}, so the order for this copy must have been removed.
+     *
+     * @param primary connection string of the primary; empty to stop
+     */
+    void supplyWal(String primary, WalNeed need);
 
     /**
      * Counts the commits that the primary does not have, before they are removed.

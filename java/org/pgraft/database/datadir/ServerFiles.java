@@ -123,6 +123,25 @@ public record ServerFiles(Path data) {
         Files.deleteIfExists(copiedMark());
     }
 
+    /** Has one byte for each copy since the server has last streamed. */
+    private Path copiesFile() {
+        return work().resolve("copies");
+    }
+
+    /** How many copies were taken since the server has last streamed. */
+    long copies() {
+        return copiesFile().toFile().length();
+    }
+
+    void countCopy() throws IOException {
+        Files.createDirectories(work());
+        DurableFile.replace(copiesFile(), new byte[(int) copies() + 1], DirectorySync.FSYNC);
+    }
+
+    void forgetCopies() throws IOException {
+        Files.deleteIfExists(copiesFile());
+    }
+
     /**
      * Exists while the server is a standby that has followed the primary. It can then be read as soon as it has
      * started.

@@ -10,6 +10,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
@@ -34,9 +36,22 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     /** After so many attempts without success, the server takes a copy. */
     private static final int REWINDS_MAX = 3;
 
+    /** Each attempt burdens the primary, and a cause such as a corrupted page would end all of them. */
+    private static final int ABORTED_COPIES_MAX = 3;
+
     private static final String COPY = "copying the primary";
+    private static final String SUPPLY = "fetching the WAL that follows the new copy";
     private static final String CLEAN = "deleting files that are no longer needed";
     private static final String CANCEL = "canceling the change of the data directory";
+
+    private static final String AFTER_STOP =
+            "Correct the cause. Then restart PostgreSQL on {server}, which begins another copy.";
+    private static final String WITHOUT_ARCHIVE =
+            "Increase max_slot_wal_keep_size, if the disks have room for it, or archive the WAL. Then run pgraft"
+                    + " reinit {server}.";
+    private static final String WITH_ARCHIVE =
+            "Correct restore_command or the archive; {server} keeps its copy, and tries again. If the file is lost,"
+                    + " run pgraft reinit {server}.";
 
     private static final long FIRST_PAUSE_MILLIS = 1000;
     private static final long PAUSE_MILLIS_MAX = 60_000;
@@ -47,7 +62,9 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
 
     private final ServerFiles files;
     private final PrimaryCopy copy;
+    private final CopyWal wal;
     private final BackupSource backups;
+    private final Supplier<Options> options;
     private final int rewinds;
     private final ExecutorService thread =
             Executors.newSingleThreadExecutor(work -> EngineThreads.daemon("pgraft-rebuild", work));
@@ -61,6 +78,14 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     private volatile boolean copied;
     private volatile boolean backupFailed;
 
+    /** How many copies in a row have led to the present files; 0 if the server has streamed since. */
+    private volatile long copies;
+
+    /** Whether only another copy can help this one. */
+    private volatile boolean hopeless;
+
+    private volatile WalNeed need;
+
     /** Whether the thread only deletes files, which may continue while the server is promoted. */
     private volatile boolean deleting;
 
@@ -68,16 +93,28 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     private volatile Optional<Condition> progress = Optional.empty();
 
     /**
+     * The settings that a reload can change.
+     *
+     * @param rate limit of a copy in bytes per second; 0 for none
+     * @param restoreCommand empty if there is no WAL archive
+     */
+    public record Options(long rate, String restoreCommand) {}
+
+    /**
      * @param data the data directory of the server
      * @param programs directory of PostgreSQL's programs
      * @param tablespaces value of {@code pgraft.tablespace_mapping}
      * @throws IOException if the data directory cannot be read
      */
-    public ServerRebuild(Path data, Path programs, String tablespaces, BackupSource backups) throws IOException {
+    public ServerRebuild(Path data, Path programs, String tablespaces, BackupSource backups, Supplier<Options> options)
+            throws IOException {
         this.backups = backups;
+        this.options = options;
         files = new ServerFiles(data);
         copy = new PrimaryCopy(files, programs, TablespaceMapping.parse(tablespaces));
+        wal = new CopyWal(files, programs);
         rewinds = files.names(Kind.REWOUND).size();
+        copies = files.copies();
         copied = files.isCopied();
         planned = Plan.exists(files);
     }
@@ -89,6 +126,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
             Plan.cancel(files);
         }
         files.forgetCopied();
+        files.forgetCopies();
     }
 
     /** A task that can fail and is repeated then. */
@@ -129,8 +167,19 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     /** Runs a task until it succeeds, or another one replaces it. */
     private void repeat(String what, Work work) {
         long pause = FIRST_PAUSE_MILLIS;
+        int aborted = 0;
         try {
-            while (!succeeds(what, work, pause)) {
+            while (true) {
+                LOG.info("{}", what);
+                try {
+                    work.run();
+                    break;
+                } catch (IOException | RuntimeException e) {
+                    if (e instanceof PrimaryCopy.AbortedException && ++aborted == ABORTED_COPIES_MAX) {
+                        stop(what + " has failed " + aborted + " times, and is not repeated: " + e.getMessage());
+                    }
+                    report(what, e, pause);
+                }
                 Thread.sleep(pause);
                 pause = Math.min(2 * pause, PAUSE_MILLIS_MAX);
             }
@@ -140,19 +189,22 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         progress = Optional.empty();
     }
 
-    private boolean succeeds(String what, Work work, long pause) throws InterruptedException {
-        LOG.info("{}", what);
-        try {
-            work.run();
-            return true;
-        } catch (IOException | RuntimeException e) {
-            // These exceptions have only a path as their message, or none.
-            final boolean unclear = e instanceof RuntimeException || e instanceof FileSystemException;
-            final String text = what + " has failed: " + (unclear ? e.toString() : e.getMessage());
-            progress = progress(ServerState.FAILED, text);
-            LOG.warn("{}; next attempt in {} s", text, TimeUnit.MILLISECONDS.toSeconds(pause));
-            return false;
-        }
+    private void report(String what, Exception failure, long pause) {
+        // These exceptions have only a path as their message, or none.
+        final boolean unclear = failure instanceof RuntimeException || failure instanceof FileSystemException;
+        final String text = what + " has failed: " + (unclear ? failure.toString() : failure.getMessage());
+        final String hint = !(failure instanceof CopyWal.MissingException)
+                ? ""
+                : options.get().restoreCommand().isEmpty() ? WITHOUT_ARCHIVE : WITH_ARCHIVE;
+        progress = Optional.of(new Condition(ServerState.FAILED, new Obstacle(text, hint)));
+        LOG.warn("{}; next attempt in {} s", text, TimeUnit.MILLISECONDS.toSeconds(pause));
+    }
+
+    /** The task does not end, because the next round would begin it again. */
+    private void stop(String cause) throws InterruptedException {
+        progress = Optional.of(new Condition(ServerState.FAILED, new Obstacle(cause, AFTER_STOP)));
+        LOG.warn("{}", cause);
+        Thread.sleep(Long.MAX_VALUE);
     }
 
     @Override
@@ -185,6 +237,48 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         return planned;
     }
 
+    @Override
+    public boolean makeRoom(String primary, WalEnd end, FailoverState current) {
+        state = current;
+        prepare(ServerState.COPYING, "preparing the deletion of the present files", primary, () -> {
+            files.delete(Kind.NEW);
+            deleteUnneeded();
+            copy.checkWithoutFiles(primary + CONNECTION);
+            plan(Plan.makeRoom(files.unused(Kind.OLD, end), files.unused(Kind.EMPTY, WalEnd.EMPTY)));
+        });
+        return planned;
+    }
+
+    @Override
+    public boolean keepsCopy() {
+        return copies > 0 && !hopeless && !planned;
+    }
+
+    @Override
+    public void supplyWal(String primary, WalNeed current) {
+        need = current;
+        if (copies > 0 && !primary.isEmpty()) {
+            prepare(ServerState.STARTING, SUPPLY, primary, () -> supplyNow(primary));
+        } else if (purpose.startsWith(SUPPLY)) {
+            task.cancel(true);
+        }
+    }
+
+    private void supplyNow(String primary) throws IOException, InterruptedException {
+        // This can take long, and an order to copy again must not count as fulfilled meanwhile.
+        files.forgetCopied();
+        copied = false;
+        progress = Optional.of(Activity.REPLAYING.condition());
+        final String command = options.get().restoreCommand();
+        try {
+            wal.supply(primary + CONNECTION, command, () -> need);
+        } catch (CopyWal.MissingException e) {
+            // The server can have been down. But if the second copy has the same fate, so would all others.
+            hopeless = command.isEmpty() && copies == 1;
+            throw e;
+        }
+    }
+
     private void copyNow(String primary) throws IOException, InterruptedException {
         deleteUnneeded();
         final Optional<String> filled = fromBackup(primary);
@@ -192,14 +286,16 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
                 ? filled.get()
                 : copy.take(
                         primary + CONNECTION,
+                        options.get().rate(),
                         percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
         final Kind kind = replaced.isPresent() ? Kind.OLD : Kind.EMPTY;
+        files.countCopy();
         plan(Plan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
     }
 
     /** Returns the folder. If the present files are a copy that has never streamed, the backup can be the reason. */
     private Optional<String> fromBackup(String primary) throws IOException, InterruptedException {
-        if (copied || backupFailed) {
+        if (copies > 0 || backupFailed) {
             return Optional.empty();
         }
         final String folder = files.unused(Kind.NEW, WalEnd.EMPTY);
@@ -279,6 +375,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         // An election can have been found to have lost no commits.
         final boolean changed = !current.promotions().equals(state.promotions());
         state = current;
+        copies = 0;
         if (!clean || (changed && task.isDone())) {
             replaceTask(CLEAN, CLEAN, this::clean);
             clean = true;
@@ -299,12 +396,14 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         planned = false;
         // First, because the deletion can fail or take minutes, and the server can be promoted meanwhile.
         files.forgetCopied();
+        files.forgetCopies();
         files.markStandby();
         copied = false;
         backupFailed = false;
         deleting = true;
         try {
             files.delete(Kind.NEW);
+            wal.deleteRemains();
             deleteUnneeded();
         } finally {
             deleting = false;

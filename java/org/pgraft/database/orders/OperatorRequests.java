@@ -17,6 +17,7 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.ReplacedFiles;
 import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.RestartDecision;
@@ -90,6 +91,7 @@ public final class OperatorRequests {
             case SWITCH_SITE -> throw new IllegalArgumentException("SiteSwitch checks this order");
             case FAILOVER, FORCE_FAILOVER -> failover(order, state, cluster);
             case COPY -> copy(member(order.server(), cluster, names), state, cluster);
+            case DELETE_AND_COPY -> deleteAndCopy(member(order.server(), cluster, names), state, cluster);
             case RESTART -> new Accepted(restart(false, order.acceptLoss(), state, cluster, voters), 0);
             case RESTART_PENDING -> new Accepted(restart(true, order.acceptLoss(), state, cluster, voters), 0);
             case CANCEL_RESTART ->
@@ -399,6 +401,37 @@ public final class OperatorRequests {
         }
         new MemberRemoval(rules, state, cluster, names).checkRollback(node);
         return new Accepted(state.orders().withCopy(node, true), node);
+    }
+
+    /** The files can be given up only if the primary has all of their commits, and can be copied now. */
+    private Accepted deleteAndCopy(int node, FailoverState state, Cluster cluster) throws PgraftException {
+        final Orders orders = copy(node, state, cluster).orders();
+        final String name = names.apply(node);
+        final ServerReport primary = cluster.reports().get(state.primary());
+        if (!primary.leads(state.epoch())
+                || !primary.serving().admitted()
+                || primary.serving().fault() != ServerReport.Fault.NONE) {
+            throw refused(
+                    "the primary does not work",
+                    "The files of server \"" + name + "\" may still be needed.",
+                    "Retry when the primary serves clients. " + SEE_STATUS);
+        }
+        final ServerReport server = cluster.reports().get(node);
+        final String risk = "server \"" + name + "\" may have commits that the primary lacks";
+        if (server == null) {
+            throw refused(risk, "It does not respond.", "Start it, and retry.");
+        }
+        if (!ReplacedFiles.end(state, server)
+                .map(end -> ReplacedFiles.mayDelete(state, end))
+                .orElse(true)) {
+            throw refused(
+                    risk,
+                    "Its files are not known to be a part of the primary's history.",
+                    "Free disk space on " + name + ", and run pgraft reinit " + name + ", which keeps its files. Or"
+                            + " stop it, move its data directory to another disk, create a new one with initdb, and"
+                            + " start it.");
+        }
+        return new Accepted(orders.withDeletion(node), node);
     }
 
     /* ---------- rolling restart ---------- */

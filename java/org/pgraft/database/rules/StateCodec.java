@@ -98,7 +98,8 @@ final class StateCodec {
                 .setMode(OrdersProto.Mode.valueOf(orders.mode().name()))
                 .setSuccessor(orders.successor())
                 .setAcceptLoss(orders.acceptLoss())
-                .addAllCopies(sorted(orders.copies()));
+                .addAllCopies(sorted(orders.copies()))
+                .addAllDeletions(sorted(orders.deletions()));
         if (orders.cutover().id() != 0) {
             out.setCutover(CutoverCodec.write(orders.cutover()));
         }
@@ -117,6 +118,7 @@ final class StateCodec {
                 in.getSuccessor(),
                 in.getAcceptLoss(),
                 Set.copyOf(in.getCopiesList()),
+                Set.copyOf(in.getDeletionsList()),
                 in.hasRestart() ? read(in.getRestart()) : RollingRestart.NONE,
                 in.hasCutover() ? CutoverCodec.read(in.getCutover()) : Cutover.NONE,
                 SitesCodec.read(in.getSites()),

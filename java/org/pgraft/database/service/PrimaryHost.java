@@ -81,6 +81,11 @@ final class PrimaryHost {
         return addresses.known.isEmpty() ? "" : withRole(settings.connection(address, addresses.known, ownSlot));
     }
 
+    /** Name of this server's replication slot on the primary. */
+    String slot() {
+        return ownSlot;
+    }
+
     /** Completes a connection string, unless it is empty. The role changes with each rotation of the credentials. */
     String withRole(String connection) {
         final String name = role.get();

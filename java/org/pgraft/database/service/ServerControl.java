@@ -5,6 +5,7 @@ import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.pgraft.database.condition.Activity;
+import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.rules.Desired;
@@ -124,8 +125,9 @@ final class ServerControl {
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
         server.firstValidSlot(slots.firstValid(state, own));
-        final Desired next =
-                decision.next(current, own, !own.upstream().receiving() && server.received() < seen.oldest());
+        final boolean lacksWal = server.received() < seen.oldest();
+        final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);
+        final Desired next = decision.next(current, own, lacksWal && !own.upstream().receiving() && !kept);
         decide(next);
         final boolean proceeds = correct && !awaitsFiles(next, state) && isLossCounted(current, own);
         final boolean stays = own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;
@@ -134,7 +136,11 @@ final class ServerControl {
                 frozen ? handOver.forCutover(state, seen.servers().keySet()) : planned && stays;
         final Action action = !proceeds
                 ? Action.FENCE
-                : inPlace ? Action.HAND_OVER : frozen ? Action.NONE : action(next, state, current, own);
+                : inPlace ? Action.HAND_OVER : frozen ? Action.NONE : action(next, state, current, own, lacksWal);
+        final boolean supplied = proceeds && awaitsStream(next, state, own) && (lacksWal || isBehind.getAsBoolean());
+        rebuild.supplyWal(
+                supplied ? source(current) : "",
+                new Rebuild.WalNeed(current, primaryHost.slot(), own.end().position(), seen.oldest()));
         server.maintenance().restart(inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true)));
         final boolean restart = server.problem().needsRestart() && restartInTurn(true);
         final String upstream =
@@ -149,6 +155,15 @@ final class ServerControl {
             reporter.next(next);
             desired = next;
         }
+    }
+
+    /** Whether the server continues with its present files, and streams when it has replayed its own WAL. */
+    private boolean awaitsStream(Desired next, FailoverState state, ServerReport own) {
+        return (next.activity() == Activity.REPLAYING || next.action() == Desired.Action.FOLLOW)
+                && !state.orders().copies().contains(self)
+                && !server.isDelayed()
+                && state.isCopy(own)
+                && state.contains(own);
     }
 
     /** The server can neither follow nor copy the primary before it has restarted with other files. */
@@ -195,8 +210,23 @@ final class ServerControl {
         return lossy.isEmpty();
     }
 
-    private Action action(Desired next, FailoverState state, FailoverState current, ServerReport own) {
-        final String source = primaryHost.withRole(settings.connection(current.address(), COPY_NAME));
+    private String source(FailoverState current) {
+        return primaryHost.withRole(settings.connection(current.address(), COPY_NAME));
+    }
+
+    /** The server can have changed since the leader has accepted an order to delete its files. */
+    private boolean copy(FailoverState current, ServerReport own) {
+        final Optional<WalEnd> end = ReplacedFiles.end(current, own);
+        return current.orders().deletions().contains(self)
+                        && end.isPresent()
+                        && ReplacedFiles.mayDelete(current, end.get())
+                ? rebuild.makeRoom(source(current), end.get(), current)
+                : rebuild.copy(source(current), end, current);
+    }
+
+    /** @param lacksWal whether the primary has removed the WAL that the server needs next */
+    private Action action(
+            Desired next, FailoverState state, FailoverState current, ServerReport own, boolean lacksWal) {
         return switch (next.action()) {
             // Clients that look for this cluster must not find other data.
             case NONE -> {
@@ -210,13 +240,15 @@ final class ServerControl {
             case INSPECT -> Action.INSPECT;
             case FOLLOW -> {
                 // The mark of the new copy must remain until the order to copy is removed. Otherwise the server copies
-                // again.
+                // again. The primary also sends messages before it finds that it lacks the requested WAL.
                 if (own.upstream().receiving()
+                        && !lacksWal
                         && own.promotable()
                         && !state.orders().copies().contains(self)) {
                     rebuild.following(current);
                 }
-                yield Action.FOLLOW;
+                // Each request for WAL that the primary has removed is an error in the logs of both servers.
+                yield lacksWal && hasRebuildFailed() ? Action.NONE : Action.FOLLOW;
             }
             // Otherwise a later start would replace the data of the primary.
             case PROMOTE ->
@@ -230,9 +262,10 @@ final class ServerControl {
             }
             // The restart that ends a switchover would never begin.
             case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
-            case REWIND -> restartInTurn(rebuild.rewind(source, own.end(), current)) ? Action.RESTART : Action.FENCE;
+            case REWIND ->
+                restartInTurn(rebuild.rewind(source(current), own.end(), current)) ? Action.RESTART : Action.FENCE;
             case COPY -> {
-                final boolean restart = restartInTurn(rebuild.copy(source, ReplacedFiles.end(current, own), current));
+                final boolean restart = restartInTurn(copy(current, own));
                 yield restart
                         ? Action.RESTART
                         : current.isCopy(own) && current.contains(own) ? Action.NONE : Action.FENCE;
@@ -254,6 +287,12 @@ final class ServerControl {
     private boolean restartInTurn(boolean prepared) {
         needsRestart = prepared;
         return prepared && mayRestart.getAsBoolean();
+    }
+
+    private boolean hasRebuildFailed() {
+        return rebuild.progress()
+                .filter(found -> found.state() == ServerState.FAILED)
+                .isPresent();
     }
 
     private boolean isRecoveryDue() {

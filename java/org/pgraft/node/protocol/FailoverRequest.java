@@ -38,7 +38,9 @@ public sealed interface FailoverRequest extends Request {
         /** Another site takes over, and no commit is lost. The order names the site instead of a server. */
         SWITCH_SITE,
         /** As {@link #FAILOVER}, even if another server or the WAL archive has more WAL. */
-        FORCE_FAILOVER
+        FORCE_FAILOVER,
+        /** As {@link #COPY}, but the server deletes its files first. */
+        DELETE_AND_COPY
     }
 
     /**

@@ -255,6 +255,11 @@ public final class Settings {
         return raw.text("base_backup");
     }
 
+    /** How many bytes per second a copy of the primary may transfer; 0 for no limit. */
+    public long copyRate() {
+        return raw.number("copy_rate");
+    }
+
     /** The directory with the credentials that pgraft manages; empty if the operator manages them. */
     public Optional<Path> credentialsDir() {
         return path("credentials_dir");

@@ -17,7 +17,7 @@ public final class Progress {
     /** A copy of a large database can take days. */
     public static final Duration COPY_LIMIT = Duration.ofDays(7);
 
-    /** A server repeats a failed copy at least once a minute. */
+    /** If a server repeats a failed copy, it does so at least once a minute. */
     private static final Duration FAILURE_LIMIT = Duration.ofSeconds(90);
 
     private static final String INSUFFICIENT_PRIVILEGE = "42501";
@@ -103,9 +103,7 @@ public final class Progress {
                 firstFailure.compareAndSet(null, System.nanoTime());
                 if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
                     throw ToolException.failed(
-                            name + ": " + server.condition(),
-                            Objects.toString(server.hint(), "Correct the problem.")
-                                    + " The copy is repeated automatically.");
+                            name + ": " + server.condition(), Objects.toString(server.hint(), "Correct the problem."));
                 }
             }
             return server.is(State.STREAMING);

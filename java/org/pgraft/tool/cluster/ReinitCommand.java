@@ -9,6 +9,7 @@ import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft reinit}. */
@@ -27,6 +28,12 @@ public final class ReinitCommand implements Action {
     @Mixin
     private Confirmation confirmation;
 
+    @Option(
+            names = "--delete-first",
+            description = "Delete the standby's files before the copy, so that its disk needs no space for both."
+                    + " Refused without a working primary, and if the standby may have commits that the primary lacks.")
+    private boolean deleteFirst;
+
     @Parameters(paramLabel = "NAME", description = "The standby.")
     private String name;
 
@@ -42,7 +49,7 @@ public final class ReinitCommand implements Action {
             return;
         }
         try (Session session = target.connect()) {
-            session.rows("SELECT pgraft_reinit($1)", member.serverName());
+            session.rows("SELECT pgraft_reinit($1, $2)", member.serverName(), deleteFirst);
         }
         out.say(member.name() + " gets a new copy of the primary; if you interrupt this command, the copy continues");
         Progress.through(target.sessions(), out).awaitStreaming(member.name(), limit.or(Progress.COPY_LIMIT));

@@ -90,7 +90,9 @@ record LocalFailover(
                 settings.pgdata(),
                 Path.of(failover.programs()),
                 failover.tablespaceMapping(),
-                new StandbyBackup(config));
+                new StandbyBackup(config),
+                () -> new ServerRebuild.Options(
+                        config.settings().copyRate(), config.settings().restoreCommand()));
         final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
         final FlushedWalFile flushed = new FlushedWalFile(settings.dataDir());
         final RestoreWatch restores = new RestoreWatch(settings.pgdata(), flushed.read(), flushed::write);

@@ -204,6 +204,14 @@ final class OfflineTest {
     }
 
     @Test
+    void when_the_change_to_a_server_without_data_is_interrupted_then_the_old_files_are_complete() throws Exception {
+        stopEverywhere(Plan.makeRoom("old-1-2-ff", "empty-1"), Rewound.DONE, files -> {
+            assertServer("empty", files.data());
+            assertServer("old", files.folder("old-1-2-ff"));
+        });
+    }
+
+    @Test
     void when_the_exchange_is_stopped_anywhere_then_the_next_start_finishes_it() throws Exception {
         stopEverywhere(Plan.copy("old-1", "new-1"), Rewound.DONE, files -> {
             assertServer("new", files.data());

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -20,6 +21,14 @@ final class PrimaryCopyTest {
 
     /** Returns the error if the primary reports its version, and the size and location of a tablespace. */
     private String refusal(String version, long size, String location) throws IOException {
+        final PrimaryCopy copy = copyOf(version, size, location);
+        final String message = assertThrows(IOException.class, () -> copy.take("host=a", 0, percent -> {}))
+                .getMessage();
+        assertEquals(List.of(), copy.files().names(Kind.NEW));
+        return message;
+    }
+
+    private PrimaryCopy copyOf(String version, long size, String location) throws IOException {
         final Path data = Files.createDirectories(root.resolve("data"));
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final Path psql = Files.createDirectories(root.resolve("programs")).resolve("psql");
@@ -28,13 +37,24 @@ final class PrimaryCopyTest {
                 "#!/bin/sh\ncase \"$*\" in *pg_tablespace*) echo '" + size + "|" + location + "' ;; *) echo " + version
                         + " ;; esac\n");
         assertTrue(psql.toFile().setExecutable(true));
-        final ServerFiles files = new ServerFiles(data);
-        final PrimaryCopy copy =
-                new PrimaryCopy(files, psql.getParent(), TablespaceMapping.parse("/disk1=" + root + "/disk2, /x=/y"));
-        final String message = assertThrows(IOException.class, () -> copy.take("host=a", percent -> {}))
-                .getMessage();
-        assertEquals(List.of(), files.names(Kind.NEW));
-        return message;
+        return new PrimaryCopy(
+                new ServerFiles(data), psql.getParent(), TablespaceMapping.parse("/disk1=" + root + "/disk2, /x=/y"));
+    }
+
+    @Test
+    void when_a_copy_would_not_fit_even_without_the_present_files_then_their_deletion_is_refused() throws Exception {
+        final long gigabyte = 1L << 30;
+        final PrimaryCopy copy = copyOf("15", root.toFile().getUsableSpace() + 50 * gigabyte, "");
+        final Path base = Files.createDirectories(root.resolve("data/base"));
+        try (RandomAccessFile table = new RandomAccessFile(base.resolve("1").toFile(), "rw")) {
+            table.setLength(gigabyte);
+            final String message = assertThrows(IOException.class, () -> copy.checkWithoutFiles("host=a"))
+                    .getMessage();
+            assertTrue(message.startsWith("in addition to the space of the present files, a copy needs"), message);
+
+            table.setLength(100 * gigabyte);
+            copy.checkWithoutFiles("host=a");
+        }
     }
 
     @Test
@@ -58,7 +78,7 @@ final class PrimaryCopyTest {
     void when_there_is_too_little_space_for_two_copies_then_the_error_says_how_much_is_needed() throws Exception {
         final String message = refusal("15", 1L << 60, "");
         assertTrue(message.startsWith("the copy needs 1099511627776 MB of free disk space"), message);
-        assertTrue(message.endsWith("The present files stay until the copy works"), message);
+        assertTrue(message.endsWith("Nothing was deleted"), message);
     }
 
     @Test

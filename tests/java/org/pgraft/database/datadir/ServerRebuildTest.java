@@ -4,29 +4,98 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.harness.Await;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** When the data of a server may still be replaced. */
 final class ServerRebuildTest {
+    private static final BackupSource NO_BACKUP = (folder, primary, state, progress) -> false;
+
     @TempDir
     Path data;
+
+    @TempDir
+    Path programs;
+
+    private ServerRebuild start(BackupSource backup) throws IOException {
+        return new ServerRebuild(data, programs, "", backup, () -> new ServerRebuild.Options(1000, ""));
+    }
+
+    private void install(String program, String script) throws IOException {
+        assertTrue(Files.writeString(programs.resolve(program), "#!/bin/sh\n" + script)
+                .toFile()
+                .setExecutable(true));
+    }
+
+    /** Returns a copy whose program fails after this progress. It logs its arguments in the file "calls". */
+    private ServerRebuild failCopyAt(int percent) throws IOException {
+        Files.writeString(data.resolve("PG_VERSION"), "15\n");
+        install("psql", "case \"$*\" in *pg_tablespace*) echo '1|' ;; *) echo 15 ;; esac");
+        install(
+                "pg_basebackup",
+                "echo \"$*\" >> %s/calls; echo '1/2 kB (%d%%)'; echo 'pg_basebackup: error: bad page'; exit 1"
+                        .formatted(programs, percent));
+        return start(NO_BACKUP);
+    }
+
+    /** As a round of failover does. Returns what operators see. */
+    private static Obstacle continueCopy(ServerRebuild rebuild) {
+        rebuild.copy("host=n1", Optional.empty(), FailoverState.INITIAL);
+        return rebuild.progress().map(Condition::obstacle).orElse(Obstacle.NONE);
+    }
+
+    private List<String> calls() throws IOException {
+        return Files.readAllLines(programs.resolve("calls"));
+    }
+
+    @Test
+    void when_a_copy_fails_three_times_in_the_middle_then_it_stops_with_the_cause_until_a_restart() throws Exception {
+        try (ServerRebuild rebuild = failCopyAt(50)) {
+            final Obstacle stopped = Await.value(
+                    "the attempts end",
+                    () -> continueCopy(rebuild),
+                    found -> found.cause().contains("not repeated"));
+
+            assertTrue(stopped.cause().endsWith("bad page"), stopped::cause);
+            assertTrue(stopped.hint().contains("restart PostgreSQL"), stopped::hint);
+            assertEquals(stopped, continueCopy(rebuild));
+            assertEquals(3, calls().size());
+            assertTrue(calls().get(0).contains("--max-rate=32k"), "the lowest rate that the program accepts");
+        }
+        try (ServerRebuild restarted = start(NO_BACKUP)) {
+            continueCopy(restarted);
+            Await.until("there is another attempt", () -> calls().size() > 3);
+            Await.until("it has ended", restarted::cancel);
+        }
+    }
+
+    @Test
+    void when_a_copy_fails_before_the_primary_has_sent_files_then_it_is_repeated() throws Exception {
+        try (ServerRebuild rebuild = failCopyAt(0)) {
+            continueCopy(rebuild);
+            Await.until("there is a fourth attempt", () -> calls().size() > 3);
+            Await.until("it has ended", rebuild::cancel);
+        }
+    }
 
     @Test
     void when_a_server_becomes_the_primary_then_no_plan_remains_for_its_next_start() throws Exception {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final ServerFiles files = new ServerFiles(data);
         Plan.copy("old-1", "new-1").write(files);
-        try (ServerRebuild rebuild =
-                new ServerRebuild(data, Path.of("/nowhere"), "", (folder, primary, state, progress) -> false)) {
+        try (ServerRebuild rebuild = start(NO_BACKUP)) {
             assertFalse(rebuild.cancel());
             Await.until("the plan is canceled", rebuild::cancel);
             assertFalse(Plan.exists(files));
@@ -44,8 +113,7 @@ final class ServerRebuildTest {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final Path mark = data.resolve("pgsql_tmp_pgraft/standby");
         for (int i = 0; i < 300; i++) {
-            try (ServerRebuild rebuild =
-                    new ServerRebuild(data, Path.of("/nowhere"), "", (folder, primary, state, progress) -> false)) {
+            try (ServerRebuild rebuild = start(NO_BACKUP)) {
                 rebuild.following(FailoverState.INITIAL);
                 LockSupport.parkNanos(i * 10_000L);
                 while (!rebuild.cancel()) {
@@ -74,7 +142,7 @@ final class ServerRebuildTest {
             }
             return true;
         };
-        try (ServerRebuild rebuild = new ServerRebuild(data, Path.of("/nowhere"), "", backup)) {
+        try (ServerRebuild rebuild = start(backup)) {
             rebuild.copy("host=n1", Optional.empty(), FailoverState.INITIAL);
             Await.until("the copy has begun", () -> copies.get() == 1);
 

@@ -119,6 +119,21 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
     }
 
     @Override
+    public boolean makeRoom(String primary, WalEnd end, FailoverState current) {
+        throw new AssertionError("the simulated operator does not order a deletion");
+    }
+
+    @Override
+    public boolean keepsCopy() {
+        return false;
+    }
+
+    @Override
+    public void supplyWal(String primary, WalNeed need) {
+        // A simulated copy replays its WAL at once.
+    }
+
+    @Override
     public boolean rewind(String primary, WalEnd end, FailoverState current) {
         return copy(primary, Optional.empty(), current);
     }

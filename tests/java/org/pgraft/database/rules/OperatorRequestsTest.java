@@ -1,6 +1,7 @@
 package org.pgraft.database.rules;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.pgraft.database.rules.ReportBuilder.server;
@@ -338,6 +339,57 @@ final class OperatorRequestsTest {
                 "server \"n1\" is the primary", refuse(Kind.COPY, "n1", false).message());
         losePrimary();
         assertEquals("there is no primary", refuse(Kind.COPY, "n3", false).message());
+    }
+
+    @Test
+    void when_the_last_order_for_a_copy_deletes_no_files_then_an_earlier_one_does_not_either() throws PgraftException {
+        accept(Kind.DELETE_AND_COPY, "n2", false);
+        assertEquals(Set.of(2), state.orders().copies());
+        assertEquals(Set.of(2), state.orders().deletions());
+        accept(Kind.COPY, "n2", false);
+        assertEquals(Set.of(), state.orders().deletions());
+    }
+
+    @Test
+    void when_no_primary_works_then_no_standby_deletes_its_files() {
+        reports.put(1, reports.get(1).withFault(ServerReport.Fault.DATA));
+        assertEquals("the primary does not work", refuseDeletion("n2").message());
+        report(1, Role.PRIMARY, 500 * MB, 100, new Serving(1, 1, 0, false, Map.of()));
+        assertEquals("the primary does not work", refuseDeletion("n2").message());
+        standby(1, 500 * MB, 100);
+        assertEquals("the primary does not work", refuseDeletion("n2").message());
+        losePrimary();
+        assertEquals("there is no primary", refuseDeletion("n2").message());
+    }
+
+    @Test
+    void when_a_server_may_have_commits_that_the_primary_lacks_then_it_does_not_delete_its_files()
+            throws PgraftException {
+        final String refusal = "server \"n3\" may have commits that the primary lacks";
+        standby(3, 501 * MB, 100);
+        state = state.openElection(Promotion.Reason.LOST, 0)
+                .grantAlone(reports.get(1), 0, Promotion.Reason.FORCED, Promotion.UNKNOWN);
+        reports.put(
+                1,
+                server(1, Role.PRIMARY)
+                        .end(3, 600 * MB)
+                        .serving(new Serving(1, 1, 0, true, Map.of()))
+                        .build());
+
+        assertEquals(refusal, refuseDeletion("n3").message());
+        assertTrue(refuseDeletion("n3").hint().contains("run pgraft reinit n3, which keeps its files"));
+        accept(Kind.COPY, "n3", false);
+        assertFalse(ReplacedFiles.mayDelete(state, reports.get(3).end()));
+        accept(Kind.DELETE_AND_COPY, "n2", false);
+
+        reports.put(3, server(3, Role.FAILED).ready(false).end(2, MB).build());
+        assertEquals(refusal, refuseDeletion("n3").message(), "it has not replayed all of its WAL");
+        reports.remove(3);
+        assertEquals("It does not respond.", refuseDeletion("n3").detail());
+    }
+
+    private Failure refuseDeletion(String server) {
+        return refuse(Kind.DELETE_AND_COPY, server, false);
     }
 
     @Test

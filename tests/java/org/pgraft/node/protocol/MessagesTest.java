@@ -229,6 +229,7 @@ final class MessagesTest {
                         id(),
                         flag(),
                         Set.of(id()),
+                        Set.of(id()),
                         new RollingRestart(
                                 number() | 1,
                                 flag(),

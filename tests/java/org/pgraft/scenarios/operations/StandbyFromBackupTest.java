@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
+import org.pgraft.scenarios.NewCopies;
 
 /** With {@code pgraft.base_backup}, a standby gets its files from a backup and the archive. */
 @Tag("processes")
@@ -40,6 +41,31 @@ final class StandbyFromBackupTest extends BackupFixture {
         cluster.makePrimary(lost);
         assertOrders("boat stove tent");
         assertEquals(0, copiesOfPrimary());
+    }
+
+    @Test
+    @Tag("long")
+    void when_only_the_archive_has_the_wal_after_a_new_copy_then_the_copy_is_kept_until_it_is_delivered()
+            throws Exception {
+        final TestNode primary = cluster.primary();
+        final TestNode standby = cluster.standbys().get(0);
+        configure("pgraft.base_backup=", "max_slot_wal_keep_size=64MB", "restore_command=echo no route; false");
+        final long copy = NewCopies.count(standby) + 1;
+        primary.rows("SELECT pgraft_reinit(?)", standby.name());
+        NewCopies.hold(standby, copy);
+        cluster.kill(standby);
+        order("stove");
+        NewCopies.removeWal(primary);
+        cluster.start(standby);
+        Await.value(
+                "the standby names the error of the archive",
+                () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", standby.name()),
+                detail -> detail.contains("no route") || NewCopies.count(standby) > copy);
+
+        configure(restoreCommand());
+
+        assertOrders("boat stove tent");
+        assertEquals(copy, NewCopies.count(standby));
     }
 
     @Test

@@ -187,6 +187,7 @@ final class DoctorTest {
                         "pgraft.replication_options",
                         "pgraft.tablespace_mapping",
                         "pgraft.base_backup",
+                        "pgraft.copy_rate",
                         "pgraft.role_command",
                         "pgraft.role_command_timeout"),
                 Pattern.compile("(?m)^\\| `(pgraft\\.\\w+)`")
