@@ -118,7 +118,18 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                     "another server has joined as " + node.name() + " meanwhile",
                     "Repeat the command with another --name.");
         }
-        session.rows("SELECT pgraft_add_learner($1, $2, $3)", node.id(), node.host(), node.port());
+        try {
+            session.rows("SELECT pgraft_add_learner($1, $2, $3)", node.id(), node.host(), node.port());
+        } catch (ToolException e) {
+            if (!e.getMessage().startsWith("could not connect to node")) {
+                throw e;
+            }
+            // The ports were tested before. On a busy machine, a new engine needs longer than the leader waits.
+            throw ToolException.notAccepted(
+                            "pgraft on this server has not responded to the leader",
+                            "It may still be starting. See " + service.logName() + ", and repeat the command.")
+                    .withDetail(e.detail());
+        }
     }
 
     /** The server restarts itself after a copy, and has no {@code postmaster.pid} meanwhile. */

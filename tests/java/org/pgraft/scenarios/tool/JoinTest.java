@@ -13,11 +13,13 @@ import static org.pgraft.harness.Machines.token;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Machines;
+import org.pgraft.harness.Output;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
@@ -98,6 +100,23 @@ final class JoinTest extends MachinesFixture {
         assertEquals(1, n2.number("TABLE kept"));
         assertEquals("kept", n2.get("key"));
         assertContains(pgraft(n2, "config", "show"), "work_mem = '9MB'");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_new_engine_responds_late_then_join_waits_for_it() throws Exception {
+        String token = init();
+        TestNode n2 = machines.add();
+        CompletableFuture<Output> joining =
+                CompletableFuture.supplyAsync(() -> Machines.run(n2, join(n2, n1, token, "--witness")));
+        // Only the peer port stays open, as that of an engine that gets no CPU time.
+        Await.until("the ports are tested", () -> configuration(n2).contains(".credentials/"));
+        String port = Integer.toString(n2.host().raftPort());
+        n1.host().firewall("-A", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP").orFail("iptables");
+        Await.until("the leader gives up", () -> n1.log().contains("could not connect to node"));
+        n1.host().firewall("-D", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP").orFail("iptables");
+
+        assertContains(joining.get().orFail("join").text(), "n2 is a witness");
     }
 
     @Test
