@@ -16,7 +16,7 @@ public interface RaftHealth {
     /** Whether the log was closed after an error, without any notification. */
     boolean isClosedByError();
 
-    /** Whether the log was closed because no leader has contacted this new member. */
+    /** Whether the log was closed because no leader has contacted this member, which is no voter, or not yet. */
     boolean isAbandoned();
 
     /**

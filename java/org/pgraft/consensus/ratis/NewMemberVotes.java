@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
  * <p>Before a vote request, this class passes such a message without entries to Ratis. Ratis then takes the candidate
  * for the leader until the election ends, for one election timeout at most, and the status of this node shows it as the
  * leader. If no leader contacts this node after the vote, Ratis closes the group, because the configuration of this
- * node does not list it. The engine then restarts ({@link #isAbandoned}).
+ * node does not list it. The engine then restarts ({@link RatisHealth#isAbandoned}).
  *
  * <p>Thread-safe. Runs on the threads of the peer port.
  */
@@ -42,8 +42,7 @@ final class NewMemberVotes {
 
     private final Supplier<Optional<RaftServer.Division>> group;
 
-    /** Whether this node may have voted since its configuration last listed it. */
-    private volatile boolean votedAsNonMember;
+    private volatile boolean listed;
 
     /** @param group this node's Raft group; empty if there is none */
     NewMemberVotes(Supplier<Optional<RaftServer.Division>> group) {
@@ -53,24 +52,26 @@ final class NewMemberVotes {
     /** Called when a configuration was applied. */
     void configured() {
         group.get().ifPresent(LearnerRole::update);
+        seeConfiguration();
+    }
+
+    /** Also called when the group has opened with the configuration of an earlier run. */
+    void seeConfiguration() {
         if (group.get()
-                .map(member -> member.getRaftConf().getPeer(member.getId()))
+                .filter(member -> RatisPeers.members(member.getRaftConf()).contains(RatisPeers.node(member.getId())))
                 .isPresent()) {
-            votedAsNonMember = false;
+            listed = true;
         }
     }
 
-    /** Whether Ratis has closed the group because no leader contacted this node after its vote. */
-    boolean isAbandoned() {
-        return votedAsNonMember && group.get().isEmpty();
+    /** Whether a configuration has listed this node since its start. Until then, it may only lack that entry. */
+    boolean wasListed() {
+        return listed;
     }
 
     /** Asks Ratis for the vote of this node. */
     RequestVoteReplyProto vote(RaftServer server, RequestVoteRequestProto request) throws IOException {
-        group.get().filter(member -> member.getInfo().isListener()).ifPresent(member -> {
-            votedAsNonMember = true;
-            LearnerRole.allowVote(member);
-        });
+        group.get().filter(member -> member.getInfo().isListener()).ifPresent(LearnerRole::allowVote);
         group.get().filter(NewMemberVotes::isNew).ifPresent(member -> prepare(member, request.getServerRequest()));
         // Without the end of the log, the candidate counts the vote even if the log is empty.
         return server.requestVote(request).toBuilder().clearLastEntry().build();
@@ -81,7 +82,6 @@ final class NewMemberVotes {
     }
 
     private void prepare(RaftServer.Division member, RaftRpcRequestProto candidate) {
-        votedAsNonMember = true;
         // If Ratis knows a leader in this term, it accepts the message only from that leader.
         final RaftPeerId leader = member.getInfo().getLeaderId();
         final RaftRpcRequestProto.Builder sender = candidate.toBuilder();

@@ -89,7 +89,7 @@ final class RatisGroup implements RaftGroup {
 
     @Override
     public boolean isRemoved() {
-        return server.closedMembers().filter(members -> !members.contains(node)).isPresent();
+        return server.health() != null && server.health().isRemoved();
     }
 
     @Override

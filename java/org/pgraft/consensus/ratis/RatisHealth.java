@@ -45,21 +45,34 @@ final class RatisHealth implements RaftHealth {
     }
 
     /**
-     * Whether Ratis has closed the group although its configuration lists this node. Ratis 3.3.0 does so after an error
-     * on one of its essential threads, without any notification. {@code DiskFailureTest} covers it. Remove this check
-     * when Ratis notifies the state machine.
+     * Ratis closes the group if the leader is silent, and the configuration does not list this node. That also happens
+     * to a member that has not received its log yet.
      */
-    @Override
-    public boolean isClosedByError() {
-        return !stateMachine.isClosedNormally()
+    boolean isRemoved() {
+        return newMemberVotes.wasListed()
                 && server.closedMembers()
-                        .filter(members -> members.contains(server.node()))
+                        .filter(members -> !members.contains(server.node()))
                         .isPresent();
     }
 
+    private boolean isClosedAsMember() {
+        return server.closedMembers().isPresent() && !isRemoved();
+    }
+
+    /**
+     * Whether Ratis has closed the group although this node was not removed. Ratis 3.3.0 does so after an error on one
+     * of its essential threads, without any notification. {@code DiskFailureTest} covers it. Remove this check when
+     * Ratis notifies the state machine.
+     */
+    @Override
+    public boolean isClosedByError() {
+        return !stateMachine.isClosedNormally() && isClosedAsMember();
+    }
+
+    /** If this node was removed after all, the handshake of the next start shows it. */
     @Override
     public boolean isAbandoned() {
-        return newMemberVotes.isAbandoned();
+        return stateMachine.isClosedNormally() && isClosedAsMember();
     }
 
     @Override

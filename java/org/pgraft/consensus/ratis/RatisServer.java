@@ -218,6 +218,7 @@ public final class RatisServer implements AutoCloseable {
         }
         PauseMonitor.stop(server);
         adjustMember();
+        newMemberVotes.seeConfiguration();
         final ElectionTimer elections = new ElectionTimer(this::division, properties, parts.timer());
         elections.start();
         transport.onDisconnect(new LeaderProcess(

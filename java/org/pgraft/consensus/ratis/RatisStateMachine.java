@@ -439,7 +439,7 @@ final class RatisStateMachine extends BaseStateMachine {
         leaderLost();
     }
 
-    /** Whether Ratis has closed the group as intended: this node was removed, or the engine is stopping. */
+    /** Whether Ratis has closed the group as intended: this node is no voter, or the engine is stopping. */
     public boolean isClosedNormally() {
         return closedNormally;
     }

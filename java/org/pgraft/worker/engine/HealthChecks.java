@@ -4,6 +4,7 @@ import java.util.concurrent.Executor;
 import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.group.RaftHealth;
+import org.pgraft.node.runtime.Watchdog;
 
 /** The health checks of a running engine, for the {@link Watchdog}. Stateless. */
 final class HealthChecks {
@@ -21,7 +22,7 @@ final class HealthChecks {
                 () -> raft.log().map(LogReader::flushedIndex).orElse(0L),
                 () -> raft.log().map(LogReader::lastIndex).orElse(0L));
         watch.add("the log and the store were closed after an error", () -> !health.isClosedByError());
-        watch.add("the log was closed because no leader has contacted this new member", () -> !health.isAbandoned());
+        watch.add("the log was closed because no leader has contacted this member", () -> !health.isAbandoned());
         watch.addTasks("the peer port does not respond", network.port()::execute);
         watch.addTasks("the thread for calls to other members hangs", network.clients()::execute);
     }

@@ -51,6 +51,7 @@ import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.runtime.NodeLabels;
+import org.pgraft.node.runtime.Watchdog;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.BusyDisk;
 import org.pgraft.shared.os.DirectorySync;

@@ -2,12 +2,15 @@ package org.pgraft.worker.engine;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.proto.RaftProtos.RequestVoteReplyProto;
@@ -17,8 +20,12 @@ import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.ratis.RatisProperties;
+import org.pgraft.database.status.NoLeader;
 import org.pgraft.harness.UnknownClient;
+import org.pgraft.node.proto.PeerProtos.JoinProto;
+import org.pgraft.node.protocol.Messages;
 import org.pgraft.shared.os.DirectorySync;
 
 /**
@@ -67,6 +74,34 @@ final class NewMemberVotesTest extends EngineFixture {
                         .isPresent());
     }
 
+    /** After a recovery, each returning member begins with an empty log, and the leader can be slow. */
+    @Test
+    void when_the_leader_falls_silent_before_a_member_has_its_log_then_that_restarts_and_is_not_removed()
+            throws Exception {
+        final int port = TestEngine.freePorts(1)[0];
+        final TestEngine added =
+                new TestEngine(temp, 2, "node_id=2", "port=" + port, SHORT_ELECTION, "hang_timeout=1000").start();
+        engines.add(added);
+        try (UnknownClient calls = new UnknownClient("127.0.0.1", port);
+                UnknownClient log = new UnknownClient("127.0.0.1", port)) {
+            calls.openCalls();
+            final ByteBuffer join =
+                    Messages.encode(JoinProto.newBuilder().setNode(2).setClusterId("pgraft"));
+            calls.call(new PeerMessage(PeerMessage.Kind.JOIN, RaftGroup.idOf("pgraft"), 1, join).encode());
+            log.send(UnknownClient.frame(AppendEntriesRequestProto.newBuilder()
+                    .setServerRequest(header())
+                    .setLeaderTerm(1)
+                    .setLeaderCommit(-1)
+                    .build()
+                    .toByteArray()));
+            TestEngine.await("a closed log", () -> added.engine().waitReason().isPresent());
+        }
+
+        assertNotEquals(
+                NoLeader.REMOVED, added.engine().failoverOverview(0).join().unknown());
+        TestEngine.await("a failed health check", () -> added.engine().overdue().isPresent());
+    }
+
     /**
      * A member that was down since the cluster was created may be needed for a majority. Ratis ignores votes of empty
      * logs.
@@ -83,13 +118,7 @@ final class NewMemberVotesTest extends EngineFixture {
     static RequestVoteReplyProto requestVote(int port) {
         try (UnknownClient client = new UnknownClient("127.0.0.1", port)) {
             return client.requestVote(RequestVoteRequestProto.newBuilder()
-                    .setServerRequest(RaftRpcRequestProto.newBuilder()
-                            .setRequestorId(ByteString.copyFromUtf8("1"))
-                            .setReplyId(ByteString.copyFromUtf8("2"))
-                            .setRaftGroupId(RaftGroupIdProto.newBuilder()
-                                    .setId(RaftGroupId.valueOf(RaftGroup.idOf("pgraft"))
-                                            .toByteString()))
-                            .setCallId(1))
+                    .setServerRequest(header())
                     .setCandidateTerm(100)
                     .setCandidateLastEntry(
                             TermIndexProto.newBuilder().setTerm(99).setIndex(100))
@@ -97,5 +126,14 @@ final class NewMemberVotesTest extends EngineFixture {
         } catch (IOException e) {
             return RequestVoteReplyProto.getDefaultInstance();
         }
+    }
+
+    private static RaftRpcRequestProto.Builder header() {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(ByteString.copyFromUtf8("1"))
+                .setReplyId(ByteString.copyFromUtf8("2"))
+                .setRaftGroupId(RaftGroupIdProto.newBuilder()
+                        .setId(RaftGroupId.valueOf(RaftGroup.idOf("pgraft")).toByteString()))
+                .setCallId(1);
     }
 }

@@ -1,4 +1,4 @@
-package org.pgraft.worker.engine;
+package org.pgraft.node.runtime;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

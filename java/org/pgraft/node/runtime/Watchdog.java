@@ -1,4 +1,4 @@
-package org.pgraft.worker.engine;
+package org.pgraft.node.runtime;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,7 +8,6 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
-import org.pgraft.node.runtime.BootClock;
 import org.pgraft.shared.os.BusyDisk;
 
 /**
@@ -21,7 +20,7 @@ import org.pgraft.shared.os.BusyDisk;
  *
  * <p>Called by one thread, the worker's main thread, several times a second. The checks run about once a second.
  */
-final class Watchdog {
+public final class Watchdog {
     private static final long STEP_MAX_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     /** Calls within this interval return the last result. */
@@ -53,7 +52,7 @@ final class Watchdog {
      * @param clock measures the time
      * @param limitMillis how long a check may fail
      */
-    Watchdog(BootClock clock, long limitMillis, BooleanSupplier isDiskBusy) {
+    public Watchdog(BootClock clock, long limitMillis, BooleanSupplier isDiskBusy) {
         this.isDiskBusy = isDiskBusy;
         this.clock = clock;
         setLimit(limitMillis);
@@ -61,7 +60,7 @@ final class Watchdog {
     }
 
     /** Changes how long a check may fail, in milliseconds. Any thread. */
-    void setLimit(long limitMillis) {
+    public void setLimit(long limitMillis) {
         limitNanos = TimeUnit.MILLISECONDS.toNanos(limitMillis);
     }
 
@@ -71,22 +70,22 @@ final class Watchdog {
      * @param message what is wrong if the check fails
      * @param passes whether there is nothing to do, or there was progress since the last call
      */
-    void add(String message, BooleanSupplier passes) {
+    public void add(String message, BooleanSupplier passes) {
         checks.add(new Check(message, passes));
     }
 
     /** Adds a check that an executor runs tasks. */
-    void addTasks(String message, Executor executor) {
+    public void addTasks(String message, Executor executor) {
         add(message, new Probe(executor));
     }
 
     /** Adds a check that a counter advances until it reaches another one. */
-    void addProgress(String message, LongSupplier done, LongSupplier due) {
+    public void addProgress(String message, LongSupplier done, LongSupplier due) {
         add(message, new Progress(done, due));
     }
 
     /** The messages of the overdue checks; empty if there are none. */
-    Optional<String> overdue() {
+    public Optional<String> overdue() {
         final long now = clock.nanos();
         if (now - calledNanos < CHECK_NANOS) {
             return lastResult;
