@@ -67,7 +67,7 @@ typedef struct PgraftMembership
 	int64 sequence;	  /* odd while the engine changes the rest, 0: not known yet */
 	int64 generation; /* of the cluster, to which the data of this server belongs */
 	int64 node_id;
-	char members[9216]; /* id=host:port for each one, with spaces between them */
+	char members[9216]; /* id=host:port for each one, then id:removed, with spaces between them */
 } PgraftMembership;
 
 /* Where the engine finds the blocks in shared buffers; see worker/protect_buffers.c. */

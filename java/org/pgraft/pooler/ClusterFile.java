@@ -62,8 +62,9 @@ final class ClusterFile {
             DurableFile.replace(file, bytes.toByteArray(), DurableFile::sync);
             written = values;
             if (!values.get("site").isEmpty()) {
-                log.change(
-                        "the members are " + values.get("members") + ", and reads prefer site " + values.get("site"));
+                final String removed = values.getOrDefault("removed", "");
+                log.change("the members are " + values.get("members") + ", and reads prefer site " + values.get("site")
+                        + (removed.isEmpty() ? "" : "; the removed nodes are " + removed));
             }
         } catch (IOException e) {
             log.change("could not write " + file + ": " + e.getMessage());

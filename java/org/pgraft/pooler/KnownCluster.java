@@ -40,6 +40,9 @@ final class KnownCluster {
     /** The members according to the last primary. */
     private Set<Integer> members = Set.of();
 
+    /** The removed nodes according to the last primary of this generation. */
+    private Set<Integer> removed;
+
     /**
      * @param given the addresses that the user has specified
      * @param site the site that the user has specified, or an empty text
@@ -54,6 +57,7 @@ final class KnownCluster {
                 .forEach(word -> Membership.parse(word)
                         .forEach((node, address) -> address.ifPresent(found -> learned.put(found, node))));
         words(saved.get("distrusted")).map(Address::parse).forEach(distrusted::add);
+        removed = words(saved.get("removed")).map(Integer::valueOf).collect(Collectors.toSet());
     }
 
     private static Stream<String> words(String text) {
@@ -73,6 +77,8 @@ final class KnownCluster {
                 learned.entrySet().stream()
                         .map(member -> member.getValue() + "=" + member.getKey())
                         .collect(Collectors.joining(" ")),
+                "removed",
+                removed.stream().sorted().map(String::valueOf).collect(Collectors.joining(" ")),
                 "distrusted",
                 distrusted.stream().map(Address::toString).collect(Collectors.joining(" ")));
     }
@@ -90,6 +96,9 @@ final class KnownCluster {
         if (!name.isEmpty() && !name.equals(server.cluster())) {
             return Optional.of(
                     "it belongs to the cluster \"" + server.cluster() + "\", not to \"" + name + "\"" + remedy);
+        }
+        if (removed.contains(server.node())) {
+            return Optional.of("it was removed from the cluster" + remedy);
         }
         if (server.generation() < generation) {
             return Optional.of("it has data from before the last recovery (generation " + server.generation()
@@ -109,6 +118,7 @@ final class KnownCluster {
         if (recovered) {
             distrusted.addAll(addresses());
             answers.clear();
+            removed = Set.of();
         }
         name = server.cluster();
         generation = server.generation();
@@ -125,6 +135,7 @@ final class KnownCluster {
     /** Takes over the list of the primary. A member that does not respond keeps its addresses. */
     void replaceMembers(Membership primary) {
         members = primary.members().keySet();
+        removed = primary.removed();
         learned.entrySet()
                 .removeIf(known -> !members.contains(known.getValue())
                         || primary.members()

@@ -159,6 +159,7 @@ final class ServerSession {
                         answer.getLong("generation"),
                         answer.getInt("node_id"),
                         answer.getString("site"),
-                        Membership.parse(answer.getString("members"))));
+                        Membership.parse(answer.getString("members")),
+                        Membership.parseRemoved(answer.getString("members"))));
     }
 }

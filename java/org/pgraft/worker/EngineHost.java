@@ -371,6 +371,7 @@ final class EngineHost {
         roles.follows(engine.followedPrimary());
         final Obstacle expiring = certificates.warning(Instant.now());
         failover.certificates(certificates.first().map(Expiry::time), expiring);
+        failover.secondCluster(engine.secondCluster());
         if (status.phase() == EngineStatus.Phase.WAITING) {
             failover.explain(List.of(new Obstacle(message, engine.waitHint())));
         } else if (!settings.failover().enabled()) {

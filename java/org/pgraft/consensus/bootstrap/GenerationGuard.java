@@ -32,9 +32,10 @@ import org.slf4j.LoggerFactory;
  * and a message of another one has no effect. The member of the earlier generation learns of the later one, whichever
  * of them has called. It records that durably, and restarts its engine.
  *
- * <p>Two clusters can have the same name. So a member believes only a sender that knows its directory.
+ * <p>Two clusters can have the same name. So a member believes only a sender that knows its directory. It also
+ * ignores {@link RemovedSenders removed senders}.
  *
- * <p>Thread-safe. {@link #answer} and {@link #received} block on the disk.
+ * <p>Thread-safe. {@link #answer} and {@link #received} block on the disk and on other members.
  */
 public final class GenerationGuard {
     private static final Logger LOG = LoggerFactory.getLogger(GenerationGuard.class);
@@ -47,6 +48,7 @@ public final class GenerationGuard {
     private final long generation;
     private final IdentityFiles identity;
     private final IntFunction<Optional<MemberRecord>> table;
+    private final RemovedSenders removed;
     private final PeerClients clients;
     private final Runnable fence;
     private final Runnable left;
@@ -60,6 +62,7 @@ public final class GenerationGuard {
             UUID cluster,
             IdentityFiles identity,
             IntFunction<Optional<MemberRecord>> table,
+            RemovedSenders removed,
             PeerClients clients,
             Runnable fence,
             Runnable left) {
@@ -67,6 +70,7 @@ public final class GenerationGuard {
         this.generation = identity.identity().generation().current();
         this.identity = identity;
         this.table = table;
+        this.removed = removed;
         this.clients = clients;
         this.fence = fence;
         this.left = left;
@@ -90,7 +94,10 @@ public final class GenerationGuard {
     }
 
     private ByteBuffer notice(int node) {
-        final GenerationProto.Builder out = GenerationProto.newBuilder().setGeneration(generation);
+        final GenerationProto.Builder out = GenerationProto.newBuilder()
+                .setGeneration(generation)
+                .setSender(identity.identity().nodeId())
+                .setSenderDirectory(Messages.directory(identity.identity().directory()));
         table.apply(node)
                 .map(MemberRecord::directory)
                 .or(() -> Optional.ofNullable(
@@ -108,7 +115,7 @@ public final class GenerationGuard {
             final boolean known = Messages.uuid(in.hasDirectory(), in.getDirectory())
                     .equals(Optional.of(identity.identity().directory()));
             if (in.getGeneration() > generation
-                    && (known || !identity.identity().member())) {
+                    && (!identity.identity().member() || (known && removed.accepts(in)))) {
                 enter(in.getGeneration());
             }
         } catch (PgraftException e) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.EngineStatus.Health;
@@ -34,6 +35,8 @@ public record DeclaredMembers(Map<Integer, String> addresses) {
     enum Kind {
         /** It is not listed, and has stopped. */
         REMOVE,
+        /** It is not listed, and silent. But its site may have taken over, and only members can fence this cluster. */
+        KEEP,
         /** It is listed, but does not respond. If it has lost its files, it is removed, and so needs {@link #ADD}. */
         CHECK,
         /** It is listed, but no member. It becomes a learner, and votes when it has the data. */
@@ -81,9 +84,10 @@ public record DeclaredMembers(Map<Integer, String> addresses) {
     /**
      * The steps that are due; each can be taken alone.
      *
+     * @param mayTakeOver whether a node belongs to a site that may take over
      * @throws ConfigException if the list contradicts the members. It can be that of another cluster
      */
-    List<Step> steps(List<MemberStatus> members) throws ConfigException {
+    List<Step> steps(List<MemberStatus> members, IntPredicate mayTakeOver) throws ConfigException {
         final List<Step> steps = new ArrayList<>();
         final Map<Integer, String> missing = new TreeMap<>(addresses);
         for (MemberStatus status : members) {
@@ -95,7 +99,8 @@ public record DeclaredMembers(Map<Integer, String> addresses) {
                         "Use " + member.address() + ", or give a new server a new id.");
             }
             if (status.health() == Health.UNREACHABLE || status.health() == Health.REINSTALLED) {
-                steps.add(new Step(listed == null ? Kind.REMOVE : Kind.CHECK, member));
+                final boolean kept = status.health() == Health.UNREACHABLE && mayTakeOver.test(member.node());
+                steps.add(new Step(listed != null ? Kind.CHECK : kept ? Kind.KEEP : Kind.REMOVE, member));
             }
         }
         missing.forEach((node, address) -> steps.add(new Step(Kind.ADD, new Member(node, address))));

@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.IntPredicate;
 import java.util.function.Supplier;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.membership.DeclaredMembers.Kind;
@@ -39,6 +40,7 @@ public final class MemberKeeper {
     private final Supplier<List<MemberStatus>> members;
     private final NodeJoin join;
     private final BooleanSupplier mayChange;
+    private final IntPredicate mayTakeOver;
     private final LeaderClient.Here leader;
 
     /** What was logged since the members last matched the list. */
@@ -47,12 +49,20 @@ public final class MemberKeeper {
     private CompletableFuture<?> change = CompletableFuture.completedFuture(null);
     private int attempts;
 
-    /** @param mayChange whether this node is the leader, and a primary serves clients */
+    /**
+     * @param mayChange whether this node is the leader, and a primary serves clients
+     * @param mayTakeOver whether a node belongs to a site that may take over
+     */
     public MemberKeeper(
-            Supplier<List<MemberStatus>> members, NodeJoin join, BooleanSupplier mayChange, LeaderClient.Here leader) {
+            Supplier<List<MemberStatus>> members,
+            NodeJoin join,
+            BooleanSupplier mayChange,
+            IntPredicate mayTakeOver,
+            LeaderClient.Here leader) {
         this.members = members;
         this.join = join;
         this.mayChange = mayChange;
+        this.mayTakeOver = mayTakeOver;
         this.leader = leader;
     }
 
@@ -65,7 +75,7 @@ public final class MemberKeeper {
         try {
             final List<MemberStatus> current = change.isDone() && mayChange.getAsBoolean() ? members.get() : List.of();
             if (!current.isEmpty()) {
-                takeOne(DeclaredMembers.read(file).steps(current));
+                takeOne(DeclaredMembers.read(file).steps(current, mayTakeOver));
             }
         } catch (ConfigException e) {
             warn("the members are not changed: " + e.getMessage() + ". " + e.hint());
@@ -83,6 +93,11 @@ public final class MemberKeeper {
         }
         final Step next = due.get(Math.floorMod(attempts++, due.size()));
         final Member member = next.member();
+        if (next.kind() == Kind.KEEP) {
+            warn("not removing the silent member at " + member.address() + ", because its site may have taken over."
+                    + " If it has not, run pgraft remove " + member.node() + ".");
+            return;
+        }
         change = next.kind() == Kind.REMOVE
                 ? remove(member, "it is not in pgraft.members_file")
                 // Also before an addition, because the member table can still have the directory that was lost.

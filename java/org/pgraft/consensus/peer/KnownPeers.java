@@ -223,7 +223,8 @@ public final class KnownPeers {
         return Messages.encode(MemberIdsProto.newBuilder().addAllNodes(ids));
     }
 
-    private static List<Integer> decode(ByteBuffer bytes) throws PgraftException {
+    /** The reverse of {@link #encode}. */
+    public static List<Integer> decode(ByteBuffer bytes) throws PgraftException {
         final MemberIdsProto in = Messages.decode(bytes, MemberIdsProto.parser(), "list of members");
         if (in.getNodesCount() > MEMBERS_MAX) {
             throw PgraftException.malformed("list of members");

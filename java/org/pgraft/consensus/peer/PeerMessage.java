@@ -61,7 +61,7 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         START_ELECTION(13),
         /** Asks for the blocks in the shared buffers; see {@code prewarm.proto}. */
         BUFFERS(14),
-        /** Tells a member of an earlier generation that the cluster was recovered. */
+        /** Tells a member of an earlier generation that the cluster was recovered, or asks whether to believe that. */
         GENERATION(15),
         /** Asks what the receiver has left for a recovery. */
         SURVIVOR(16),

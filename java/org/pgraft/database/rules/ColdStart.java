@@ -30,6 +30,8 @@ public final class ColdStart {
                 // A pending member may not know this generation yet, so it cannot continue it.
                 .map(site -> sites.members(site).stream()
                         .filter(node -> !orders.recovery().isPending(node))
+                        // The sites forget a removed member only when there is a primary.
+                        .filter(cluster.members()::contains)
                         .toList())
                 .filter(members -> !members.isEmpty()
                         && !rules.mayElectAfterColdStart(

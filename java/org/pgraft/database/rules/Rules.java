@@ -2,6 +2,7 @@ package org.pgraft.database.rules;
 
 import java.util.Collection;
 import java.util.Set;
+import java.util.UUID;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -189,6 +190,16 @@ public class Rules {
     /** Whether enough members of another site have reported to show that it has not taken over. */
     public boolean mayElectAfterColdStart(int members, long reporting) {
         return reporting > members / 2;
+    }
+
+    /**
+     * Whether the notice of a recovery fences a member: unless the cluster has committed the removal of its sender. An
+     * unknown sender can have joined while the member was down.
+     *
+     * @param removed the directories of the removed members
+     */
+    public boolean mayFence(Set<UUID> removed, UUID sender) {
+        return !removed.contains(sender);
     }
 
     /**

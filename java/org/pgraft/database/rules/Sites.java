@@ -45,6 +45,11 @@ public record Sites(Map<Integer, String> names, Set<Integer> readOnly, String ta
         return readOnly.containsAll(members(site));
     }
 
+    /** Whether a member is at a site that may replace the active one by a recovery. */
+    public boolean mayTakeOver(int node, String active) {
+        return !of(node).isEmpty() && !of(node).equals(active) && !isReadOnly(of(node));
+    }
+
     /**
      * Records what the members report, and forgets former members. A voter keeps its site. Otherwise one wrong setting
      * on the primary would take the votes of all others.

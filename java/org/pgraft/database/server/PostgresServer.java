@@ -3,6 +3,7 @@ package org.pgraft.database.server;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.pgraft.database.condition.Activity;
@@ -115,8 +116,9 @@ public interface PostgresServer {
      *
      * @param generation the generation of the cluster to which its data belongs
      * @param addresses host and port of each member that is not a witness, by node id; empty while it does not respond
+     * @param removed the nodes whose removal is committed
      */
-    record Membership(long generation, int node, Map<Integer, String> addresses) {}
+    record Membership(long generation, int node, Map<Integer, String> addresses, Set<Integer> removed) {}
 
     /**
      * The test whether clients can use the server. It repeats the same steps.

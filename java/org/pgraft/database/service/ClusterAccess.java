@@ -49,6 +49,9 @@ public interface ClusterAccess {
     /** Node ids of the members. */
     Set<Integer> members();
 
+    /** Node ids of the former members whose removal is committed. */
+    Set<Integer> removed();
+
     /** The members without the learners. */
     Set<Integer> voters();
 

@@ -404,7 +404,8 @@ public final class FailoverService {
             server.peers(ownSlot, peers(seen));
             // Poolers compare the timelines of a generation, so the WAL of this server must belong to it.
             if (!state.orders().recovery().isPending(self.node())) {
-                server.announce(new PostgresServer.Membership(group.generation(), self.node(), addresses(seen)));
+                server.announce(new PostgresServer.Membership(
+                        group.generation(), self.node(), addresses(seen), group.removed()));
             }
         }
         server.archived(seen.unarchived(), archive.latestAfter(own.end().epoch()));
@@ -546,6 +547,11 @@ public final class FailoverService {
                 && orders.successor() == 0
                 && orders.sites().target().isEmpty()
                 && !orders.cutover().phase().isOpen();
+    }
+
+    /** Whether a member belongs to another site, which is not read-only. */
+    public boolean mayTakeOver(int node) {
+        return state.orders().sites().mayTakeOver(node, state.activeSite());
     }
 
     /** What the leader knows about the servers. */

@@ -22,6 +22,7 @@ import org.pgraft.shared.version.Version;
  * @param member whether the node was ever a member of its cluster
  * @param members the members of the last known configuration, id to host:port, to be contacted at the next start
  * @param peerDirectories the directories that other nodes used in their last handshake, by id; see {@code Handshake}
+ * @param removed the last directory of each node whose removal this generation has committed
  * @param version the version of the cluster, as far as this node knows; older versions must not use the directory
  */
 public record Identity(
@@ -33,11 +34,13 @@ public record Identity(
         boolean member,
         Map<Integer, String> members,
         Map<Integer, KnownDirectory> peerDirectories,
+        Map<Integer, UUID> removed,
         ClusterGeneration generation,
         Version version) {
     public Identity {
         members = Map.copyOf(members);
         peerDirectories = Map.copyOf(peerDirectories);
+        removed = Map.copyOf(removed);
     }
 
     static Identity fresh(String clusterId, int nodeId) {
@@ -48,6 +51,7 @@ public record Identity(
                 Optional.empty(),
                 0,
                 false,
+                Map.of(),
                 Map.of(),
                 Map.of(),
                 ClusterGeneration.FIRST,
@@ -64,48 +68,115 @@ public record Identity(
                 member,
                 members,
                 peerDirectories,
+                removed,
                 generation,
                 version);
     }
 
-    Identity asMember(Optional<UUID> removed) {
+    Identity asMember(Optional<UUID> replaced) {
         return new Identity(
                 clusterId,
                 nodeId,
                 directory,
-                removed.or(() -> predecessor),
+                replaced.or(() -> predecessor),
                 run,
                 true,
                 members,
                 peerDirectories,
+                removed,
                 generation,
                 version);
     }
 
     Identity withMembers(Map<Integer, String> current) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, run, member, current, peerDirectories, generation, version);
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                run,
+                member,
+                current,
+                peerDirectories,
+                removed,
+                generation,
+                version);
     }
 
     Identity in(ClusterGeneration changed) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, changed, version);
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                run,
+                member,
+                members,
+                peerDirectories,
+                removed,
+                changed,
+                version);
     }
 
     Identity in(Version raised) {
         return new Identity(
-                clusterId, nodeId, directory, predecessor, run, member, members, peerDirectories, generation, raised);
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                run,
+                member,
+                members,
+                peerDirectories,
+                removed,
+                generation,
+                raised);
+    }
+
+    Identity withRemoved(Map<Integer, UUID> all) {
+        return new Identity(
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                run,
+                member,
+                members,
+                peerDirectories,
+                all,
+                generation,
+                version);
     }
 
     Identity withPeerDirectory(int node, KnownDirectory known) {
         final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
         all.put(node, known);
-        return new Identity(clusterId, nodeId, directory, predecessor, run, member, members, all, generation, version);
+        return new Identity(
+                clusterId,
+                nodeId,
+                directory,
+                predecessor,
+                run,
+                member,
+                members,
+                all,
+                removed,
+                generation,
+                version);
     }
 
     /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */
     String membersLine() {
-        return new TreeMap<>(members)
+        return line(members);
+    }
+
+    /** The same for the removed nodes: {@code 4=directory,5=directory}. */
+    String removedLine() {
+        return line(removed);
+    }
+
+    private static String line(Map<Integer, ?> byNode) {
+        return new TreeMap<>(byNode)
                 .entrySet().stream()
                         .map(member -> member.getKey() + "=" + member.getValue())
                         .collect(Collectors.joining(","));

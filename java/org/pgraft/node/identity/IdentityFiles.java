@@ -13,6 +13,7 @@ import java.util.Properties;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.function.BiFunction;
+import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.zip.CRC32C;
 import org.pgraft.node.runtime.DataDirectory;
@@ -166,7 +167,7 @@ public final class IdentityFiles {
     }
 
     /**
-     * Records durably that this node belongs to another generation. Its voters are unknown then.
+     * Records durably that this node belongs to another generation. Its voters and removals are unknown then.
      *
      * @return false if the node is already leaving its generation
      */
@@ -175,6 +176,7 @@ public final class IdentityFiles {
             return false;
         }
         store(current.withMembers(Map.of())
+                .withRemoved(Map.of())
                 .in(new ClusterGeneration(generation, current.generation().current(), true)));
         return true;
     }
@@ -240,6 +242,15 @@ public final class IdentityFiles {
         }
         if (!next.equals(current)) {
             store(next);
+        }
+    }
+
+    /** Records the directories of removed nodes durably, because the member table is closed during a start. */
+    public synchronized void rememberRemoved(Map<Integer, UUID> removed) throws IOException {
+        final Map<Integer, UUID> all = new HashMap<>(current.removed());
+        all.putAll(removed);
+        if (!current.generation().changing() && !all.equals(current.removed())) {
+            store(current.withRemoved(all));
         }
     }
 
@@ -313,6 +324,9 @@ public final class IdentityFiles {
         properties.setProperty("member", Boolean.toString(identity.member()));
         properties.setProperty("members", identity.membersLine());
         properties.setProperty("introduced", identity.peerDirectoriesLine());
+        if (!identity.removed().isEmpty()) {
+            properties.setProperty("removed", identity.removedLine());
+        }
         if (!identity.generation().equals(ClusterGeneration.FIRST)) {
             properties.setProperty(
                     "generation", Long.toString(identity.generation().current()));
@@ -366,8 +380,9 @@ public final class IdentityFiles {
                             .map(UUID::fromString),
                     Long.parseLong(required(properties, "run")),
                     Boolean.parseBoolean(required(properties, "member")),
-                    members(properties.getProperty("members", "")),
+                    byNode(properties.getProperty("members", ""), address -> address),
                     peerDirectories(properties.getProperty("introduced", "")),
+                    byNode(properties.getProperty("removed", ""), UUID::fromString),
                     new ClusterGeneration(
                             Long.parseLong(properties.getProperty("generation", "0")),
                             Long.parseLong(properties.getProperty("previous_generation", "0")),
@@ -397,15 +412,15 @@ public final class IdentityFiles {
         return value;
     }
 
-    private static Map<Integer, String> members(String line) {
-        final Map<Integer, String> members = new HashMap<>();
-        for (String member : line.split(",")) {
-            final int equals = member.indexOf('=');
+    private static <T> Map<Integer, T> byNode(String line, Function<String, T> parse) {
+        final Map<Integer, T> values = new HashMap<>();
+        for (String one : line.split(",")) {
+            final int equals = one.indexOf('=');
             if (equals > 0) {
-                members.put(Integer.parseInt(member.substring(0, equals)), member.substring(equals + 1));
+                values.put(Integer.parseInt(one.substring(0, equals)), parse.apply(one.substring(equals + 1)));
             }
         }
-        return members;
+        return values;
     }
 
     private static Map<Integer, KnownDirectory> peerDirectories(String line) {

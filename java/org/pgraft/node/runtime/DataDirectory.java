@@ -7,6 +7,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.os.RecoveryRequest;
 
 /**
  * The subdirectories of {@code pgraft.data_dir}.
@@ -34,6 +35,11 @@ public record DataDirectory(Path root) {
         return root.resolve("staging");
     }
 
+    /** The requests of {@code pgraft recover}. */
+    public Path requests() {
+        return RecoveryRequest.folderIn(root);
+    }
+
     /** The first store of a generation that this node founds, until the Raft group has it. */
     public Path recovered(long generation) {
         return root.resolve("recovered-" + generation);
@@ -54,19 +60,20 @@ public record DataDirectory(Path root) {
     }
 
     /**
-     * Creates missing directories, accessible by the owner only, and deletes the remains of interrupted backups and
-     * snapshots.
+     * Creates missing directories, accessible by the owner only, and deletes the remains of interrupted backups,
+     * snapshots and requests.
      *
      * @throws EngineException if that fails
      */
     public void create() throws EngineException {
         try {
-            for (Path directory : new Path[] {root, raft(), store(), snapshot(), staging()}) {
+            for (Path directory : new Path[] {root, raft(), store(), snapshot(), staging(), requests()}) {
                 Files.createDirectories(
                         directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
             DurableFile.deleteContent(staging());
             DurableFile.deleteContent(snapshot());
+            RecoveryRequest.forgetTaken(requests());
         } catch (IOException e) {
             throw new EngineException(
                     "could not create directory \"" + root + "\": " + e,

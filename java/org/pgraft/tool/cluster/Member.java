@@ -1,6 +1,7 @@
 package org.pgraft.tool.cluster;
 
 import java.util.Objects;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.pgraft.tool.sql.Row;
 
@@ -89,6 +90,14 @@ public record Member(Row row) {
 
     public boolean isAtReadOnlySite() {
         return "read-only".equals(siteState());
+    }
+
+    /** What an operator must know before its removal; empty unless its site may take over. */
+    public Optional<String> removalWarning() {
+        return "passive".equals(siteState()) || isSwitching()
+                ? Optional.of("warning: " + name() + " can then no longer fence this cluster; if pgraft recover is or"
+                        + " was run at site " + site() + ", two clusters accept writes")
+                : Optional.empty();
     }
 
     /** Whether its site is taking over. */

@@ -4,6 +4,8 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.ExitStatus;
@@ -23,9 +25,6 @@ import picocli.CommandLine.Mixin;
                 + " with the most WAL becomes the primary, and the others follow it. A lost member that returns is"
                 + " fenced at its first contact with them.")
 public final class RecoverCommand implements Action {
-    /** Each survivor copies its key-value store. */
-    private static final Duration SURVEY_LIMIT = Duration.ofMinutes(10);
-
     private static final Duration USUAL_LIMIT = Duration.ofMinutes(5);
 
     /** How long the survivors may take to get their votes. */
@@ -33,11 +32,6 @@ public final class RecoverCommand implements Action {
 
     private static final String LAST_COMMIT =
             "SELECT date_trunc('second', pg_last_xact_replay_timestamp()) WHERE pg_is_in_recovery()";
-
-    /** A standby keeps the exclusive locks of its lost primary until it is promoted, also those on the catalog. */
-    private static final String LOCKED_CATALOG = "Repeat the command. If it fails again, the lost primary may have left"
-            + " a lock on the catalog. To keep the database without the key-value store, switch the other members off"
-            + " for good, and run pgraft leave --force. Then start the server, and run pg_ctl promote and pgraft init.";
 
     @Mixin
     private Target target;
@@ -50,18 +44,11 @@ public final class RecoverCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final List<Row> members;
+        final Optional<LocalEngine> engine = LocalEngine.of(target);
+        final List<Row> members = engine.isPresent() ? engine.get().recover("") : survey();
         final List<String> plan = new ArrayList<>();
-        try (Session session = target.connect()) {
-            members = session.unfenced().limit(SURVEY_LIMIT).rows("SELECT * FROM pgraft_survivors()");
-            members.forEach(member -> plan.add(describe(member)));
-            final String committed = session.text(LAST_COMMIT);
-            if (committed != null) {
-                plan.add("the last commit on this server is from " + committed);
-            }
-        } catch (ToolException e) {
-            throw explained(e);
-        }
+        members.forEach(member -> plan.add(describe(member)));
+        lastCommit().ifPresent(plan::add);
         final String founder = named(members, "chosen").get(0);
         members.stream()
                 .filter(member -> member.text("warning") != null)
@@ -72,19 +59,38 @@ public final class RecoverCommand implements Action {
         plan.add("warning: never run this command on a copy of a machine; it would fence the original cluster");
         plan.add("make " + founder + " the primary");
         if (confirmation.approve(out, plan, "Continue without " + String.join(", ", named(members, "lost")) + "?")) {
-            order(founder);
+            order(engine, founder);
             follow(founder, named(members, "survivor"), out);
         }
     }
 
+    private List<Row> survey() throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            return session.unfenced().limit(RecoveryRequest.LIMIT).rows("SELECT * FROM pgraft_survivors()");
+        } catch (ToolException e) {
+            throw explained(e);
+        }
+    }
+
+    /** A standby keeps the locks of its lost primary until it is promoted. After a restart, it may admit nobody. */
     private ToolException explained(ToolException error) {
         if (error.isTemporary() && target.isWitness()) {
             return error.withHint("Run this command on a survivor that is not a witness.");
         }
-        // libpq has no code for a login that takes too long.
-        final boolean silent = error.sqlState() == null
-                && (error.status() == ExitStatus.UNKNOWN || error.getMessage().contains("timeout expired"));
-        return silent ? error.withHint(LOCKED_CATALOG) : error;
+        return error.isTemporary() && error.sqlState() == null && target.isRemote()
+                ? error.withHint("Run this command on the machine of a survivor, as root or as the user of the server,"
+                        + " without --dsn. It then needs no session.")
+                : error;
+    }
+
+    private Optional<String> lastCommit() throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            return Optional.ofNullable(session.text(LAST_COMMIT))
+                    .map(time -> "the last commit on this server is from " + time);
+        } catch (ToolException e) {
+            // The reason is often that there is no primary, with the hint to run this command.
+            return Optional.of("the time of the last commit on this server is unknown, because it answers no query");
+        }
     }
 
     private static List<String> named(List<Row> members, String state) {
@@ -105,9 +111,15 @@ public final class RecoverCommand implements Action {
     }
 
     /** The engine asks the members again, because the question can have been open for long. */
-    private void order(String founder) throws IOException, InterruptedException {
-        try (Session session = target.connect()) {
-            session.unfenced().limit(SURVEY_LIMIT).rows("SELECT pgraft_recover($1)", founder);
+    private void order(Optional<LocalEngine> engine, String founder) throws IOException, InterruptedException {
+        try {
+            if (engine.isPresent()) {
+                engine.get().recover(founder);
+                return;
+            }
+            try (Session session = target.connect()) {
+                session.unfenced().limit(RecoveryRequest.LIMIT).rows("SELECT pgraft_recover($1)", founder);
+            }
         } catch (ToolException e) {
             // The engine restarts for the recovery. The next step shows whether it has begun.
             if (e.status() != ExitStatus.UNKNOWN) {

@@ -1,8 +1,11 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.pgraft.tool.cli.Action;
+import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
@@ -15,13 +18,17 @@ import picocli.CommandLine.Parameters;
 @Command(
         header = "Remove a member from the cluster.",
         description = "Its server can be down. To remove the primary, run pgraft switchover first. If there is no"
-                + " such member, the command succeeds without a change.")
+                + " such member, the command succeeds without a change. For a member of a site that may take over, it"
+                + " asks first.")
 public final class RemoveCommand implements Action {
     @Mixin
     private Target target;
 
     @Mixin
     private TimeLimit limit;
+
+    @Mixin
+    private Confirmation confirmation;
 
     @Parameters(paramLabel = "NAME", description = "The member.")
     private String name;
@@ -31,6 +38,10 @@ public final class RemoveCommand implements Action {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
             final Optional<Member> member = members.find(Members.resolve(target, name));
+            final List<String> plan = member.isPresent() ? plan(member.get(), session) : List.of();
+            if (!confirmation.approve(out, plan, "Remove " + name + "?")) {
+                return;
+            }
             out.field("removed", member.map(Member::name).orElse(null));
             if (member.isPresent()) {
                 session.rows(
@@ -47,5 +58,17 @@ public final class RemoveCommand implements Action {
             out.say(member.map(removed -> "removed " + removed.name() + "; " + server)
                     .orElse(name + " is not a member, so nothing was changed; the members are " + members.names()));
         }
+    }
+
+    /** Empty if there is nothing to ask. */
+    private static List<String> plan(Member member, Session session) {
+        if (!session.is("SELECT current_setting('pgraft.failover') = 'on'")) {
+            return List.of();
+        }
+        return Members.withServers(session).all().stream()
+                .filter(other -> other.id() == member.id())
+                .flatMap(other -> other.removalWarning().stream())
+                .flatMap(warning -> Stream.of(warning, "remove " + member.name() + " from the cluster"))
+                .toList();
     }
 }

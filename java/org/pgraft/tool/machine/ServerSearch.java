@@ -113,14 +113,18 @@ record ServerSearch(String socketList, List<LocalServer> configured) {
         return Account.startedByRoot() ? endpoint.with("user", Account.current().name()) : endpoint;
     }
 
-    private static boolean usesPgraft(Path socket) throws IOException, InterruptedException {
-        final Endpoint endpoint = login(socket);
+    /** The data directory of the server at a socket; empty unless it runs as the present user. */
+    static Optional<Path> dataOf(Path socket) throws IOException {
         // The second line of the lock file is the data directory. A pooler has no such file.
         final Path lock = Path.of(socket + ".lock");
-        final Optional<Path> data =
-                Files.isReadable(lock) && Account.ownerOf(lock).equals(Account.current())
-                        ? read(lock).lines().skip(1).findFirst().map(Path::of)
-                        : Optional.empty();
+        return Files.isReadable(lock) && Account.ownerOf(lock).equals(Account.current())
+                ? read(lock).lines().skip(1).findFirst().map(Path::of)
+                : Optional.empty();
+    }
+
+    private static boolean usesPgraft(Path socket) throws IOException, InterruptedException {
+        final Endpoint endpoint = login(socket);
+        final Optional<Path> data = dataOf(socket);
         if (data.map(Path::getParent).filter(Sandbox::isIn).isPresent()) {
             return false;
         }

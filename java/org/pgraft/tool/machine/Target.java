@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -89,6 +90,18 @@ public final class Target {
             selected = endpoints;
         }
         return endpoints;
+    }
+
+    /** The selected server, if it belongs to this machine and to the present user. It need not accept sessions. */
+    public Optional<LocalServer> ownServer() throws IOException, InterruptedException {
+        if (sandbox().isPresent() || isRemote()) {
+            return Optional.empty();
+        }
+        final Map<String, String> login = selected.get(0).parameters();
+        final Optional<Path> data = pgdata != null
+                ? Optional.of(pgdata)
+                : ServerSearch.dataOf(Path.of(login.get("host"), ".s.PGSQL." + login.get("port")));
+        return data.isPresent() ? Optional.of(LocalServer.at(data.get()).becomeOwner()) : Optional.empty();
     }
 
     /** Whether {@link #endpoints} has chosen this server of the machine. */

@@ -264,6 +264,7 @@ public final class JoinCommand implements Action {
             throw ToolException.failed(
                     replace + " is running", "Join without --replace, and then run pgraft leave on " + replace + ".");
         }
+        old.get().removalWarning().ifPresent(plan::note);
         plan.add(
                 "remove the member " + replace + " at " + old.get().host() + " from the cluster",
                 () -> primary.run(session -> session.rows(

@@ -14,6 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.backup.Backups;
@@ -28,6 +29,7 @@ import org.pgraft.consensus.bootstrap.HandshakeOnlyServer;
 import org.pgraft.consensus.bootstrap.JoinVerifier;
 import org.pgraft.consensus.bootstrap.OpenPort;
 import org.pgraft.consensus.bootstrap.RemovedException;
+import org.pgraft.consensus.bootstrap.RemovedSenders;
 import org.pgraft.consensus.bootstrap.StartFailure;
 import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.Member;
@@ -42,6 +44,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.datadir.ServerRebuild;
 import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.rules.Rules;
 import org.pgraft.database.server.PostgresServer;
 import org.pgraft.database.service.FlushedWalFile;
 import org.pgraft.database.sites.SiteLag;
@@ -70,7 +73,10 @@ import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.TlsAcceptor;
 import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.DirectorySync;
+import org.pgraft.shared.os.RecoveryRequest;
+import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
+import org.pgraft.worker.repair.LocalRequests;
 import org.pgraft.worker.repair.OfflineNode;
 import org.pgraft.worker.repair.RemovedMember;
 import org.pgraft.worker.repair.RepairMessages;
@@ -239,6 +245,9 @@ public final class Engine {
             stop();
             throw StartFailure.of(e, settings, files.root());
         }
+        final long limitNanos = RecoveryRequest.LIMIT.toNanos();
+        new LocalRequests(files.requests(), founder -> recover(founder, host.clock().nanos() + limitNanos))
+                .begin(threads.slow());
         host.wakeWorker().run();
     }
 
@@ -263,15 +272,19 @@ public final class Engine {
                 () -> running.get().map(SurvivingNode.Running.class::cast),
                 () -> reloaded.restoreCommand(),
                 () -> threads.routing().schedule(this::leaveGeneration, RESPONSE_MILLIS, TimeUnit.MILLISECONDS));
+        final IntFunction<Optional<MemberRecord>> table = id -> running.get().flatMap(open -> open.member(id));
+        final RemovedSenders senders = new RemovedSenders(
+                cluster,
+                identity,
+                table,
+                new Rules()::mayFence,
+                () -> leaseRemainingNanos(host.clock().nanos()) > 0,
+                clients,
+                host.clock());
         return new RepairMessages(
                 cluster,
-                new GenerationGuard(
-                        cluster,
-                        identity,
-                        id -> running.get().flatMap(open -> open.member(id)),
-                        clients,
-                        this::fence,
-                        this::leaveGeneration),
+                new GenerationGuard(cluster, identity, table, senders, clients, this::fence, this::leaveGeneration),
+                senders,
                 new RecoveryService(cluster, files, identity, node, backups, clients, host.clock()),
                 new AddressExchange(
                         cluster,
@@ -416,13 +429,21 @@ public final class Engine {
 
     private CompletableFuture<ByteBuffer> recover(ByteBuffer request, long deadlineNanos) {
         try {
-            final String founder = ((AdminRequest.Recover) Requests.decode(request)).founder();
-            return run.isMember()
-                    ? run.repair().recovery().recover(founder, deadlineNanos)
-                    : Responses.failed(Errors.notInitialized());
+            return recover(((AdminRequest.Recover) Requests.decode(request)).founder(), deadlineNanos);
         } catch (PgraftException e) {
             return Responses.failed(e.failure());
         }
+    }
+
+    private CompletableFuture<ByteBuffer> recover(String founder, long deadlineNanos) {
+        return run.isMember()
+                ? run.repair().recovery().recover(founder, deadlineNanos)
+                : Responses.failed(Errors.notInitialized());
+    }
+
+    /** See {@link RepairMessages#secondCluster}. */
+    public Obstacle secondCluster() {
+        return run == null ? Obstacle.NONE : run.repair().secondCluster();
     }
 
     /** How many seconds each passive site is behind. */

@@ -18,6 +18,7 @@ import org.pgraft.database.service.FailoverService;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.store.LogPosition;
+import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -45,6 +46,9 @@ final class EngineEvents implements RaftEvents {
     private final Lessor lessor;
     private final FailoverService failover;
     private final ConfigKeeper config;
+
+    /** The member table whose removals the identity has. */
+    private volatile List<MemberRecord> remembered = List.of();
 
     EngineEvents(
             Replica.Parts parts,
@@ -89,6 +93,7 @@ final class EngineEvents implements RaftEvents {
     @Override
     public void storeOpened(Store opened) {
         store.switchTo(opened);
+        rememberRemoved(opened);
     }
 
     @Override
@@ -156,6 +161,22 @@ final class EngineEvents implements RaftEvents {
         failover.applied();
         config.applied();
         store.get().ifPresent(autoCompactor::consider);
+        store.get().ifPresent(this::rememberRemoved);
+    }
+
+    private void rememberRemoved(Store open) {
+        final List<MemberRecord> table = open.members();
+        if (table.equals(remembered)) {
+            return;
+        }
+        remembered = table;
+        try {
+            identity.rememberRemoved(table.stream()
+                    .filter(MemberRecord::removed)
+                    .collect(Collectors.toMap(MemberRecord::node, MemberRecord::directory)));
+        } catch (IOException e) {
+            LOG.warn("could not write the removed members to the identity file: {}", e.toString());
+        }
     }
 
     @Override

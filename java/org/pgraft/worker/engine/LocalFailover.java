@@ -3,6 +3,7 @@ package org.pgraft.worker.engine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,6 +45,7 @@ import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.BusyDisk;
 import org.pgraft.shared.os.HostPort;
+import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
 
@@ -228,6 +230,14 @@ record LocalFailover(
         @Override
         public Set<Integer> members() {
             return raft.members().keySet();
+        }
+
+        @Override
+        public Set<Integer> removed() {
+            return store.get().map(Store::members).orElse(List.of()).stream()
+                    .filter(MemberRecord::removed)
+                    .map(MemberRecord::node)
+                    .collect(Collectors.toSet());
         }
 
         @Override

@@ -234,7 +234,12 @@ final class Replica implements SurvivingNode.Running {
                 new OperatorRequestHandler(settings, failover.service(), failover.names(), failover.group()::voters);
         final LeaderRequestHandler leaderRequests = new LeaderRequestHandler(
                 store::get, applied, members, membership, lessor, failover.service(), operators, access.log());
-        memberKeeper = new MemberKeeper(members::asLeader, join, failover.service()::mayChangeMembers, leaderRequests);
+        memberKeeper = new MemberKeeper(
+                members::asLeader,
+                join,
+                failover.service()::mayChangeMembers,
+                failover.service()::mayTakeOver,
+                leaderRequests);
 
         // requests and events
         leaderClient = new LeaderClient(access.log(), access.lease(), clock, threads.routing(), leaderRequests);

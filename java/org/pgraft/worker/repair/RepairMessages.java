@@ -7,14 +7,19 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.pgraft.consensus.bootstrap.AddressExchange;
 import org.pgraft.consensus.bootstrap.GenerationGuard;
+import org.pgraft.consensus.bootstrap.RemovedSenders;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerPort;
+import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.recovery.RecoveryService;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
+import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.Errors;
 
 /**
  * Responds to the messages that repair a cluster without a majority: about generations, recoveries and addresses. They
@@ -28,10 +33,26 @@ import org.pgraft.node.protocol.PgraftException;
 public record RepairMessages(
         UUID cluster,
         GenerationGuard guard,
+        RemovedSenders removed,
         RecoveryService recovery,
         AddressExchange addresses,
         Consumer<UUID> replaced)
         implements PeerPort.Filter {
+    private static final Failure REMOVED = Errors.wrongState(
+            "this server was removed from the cluster, which still has other members",
+            "Run the command on one of them. If this server has joined again, stop the members that have missed that.");
+
+    /** What operators must know while a removed member reports a recovery; otherwise {@link Obstacle#NONE}. */
+    public Obstacle secondCluster() {
+        return removed.report()
+                .map(report -> new Obstacle(
+                        "two clusters accept writes: the removed member " + report.member()
+                                + " continues after a recovery at " + report.recovered(),
+                        "Keep all clients away from it. To stop it and keep its data, run pgraft leave --force on "
+                                + report.member() + " and on the servers that follow it."))
+                .orElse(Obstacle.NONE);
+    }
+
     @Override
     public Optional<CompletionStage<byte[]>> handle(byte[] request) {
         try {
@@ -47,9 +68,17 @@ public record RepairMessages(
             return RaftGroup.isSameCluster(message.cluster(), cluster) ? now(guard.answer(message)) : Optional.empty();
         }
         return switch (message.kind()) {
-            case GENERATION -> now(Answer.of(PeerMessage.Verdict.ANSWERED));
-            case ADDRESSES -> now(addresses.answer(message.body()));
-            case SURVIVOR, RECOVER -> Optional.of(recovery.answer(message));
+            case GENERATION -> now(removed.answer(message.body()));
+            case ADDRESSES ->
+                now(
+                        removed.includes(message.from())
+                                ? Answer.refused("the sender is not a member")
+                                : addresses.answer(message.body()));
+            // After a rejection, the sender would take this node for lost, and continue without it.
+            case SURVIVOR, RECOVER ->
+                removed.includes(message.from())
+                        ? now(new Answer(PeerMessage.Verdict.ANSWERED, Responses.error(REMOVED)))
+                        : Optional.of(recovery.answer(message));
             case JOIN -> {
                 final JoinProto join = Messages.decode(message.body(), JoinProto.parser(), "join request");
                 Messages.uuid(join.hasRemoved(), join.getRemoved()).ifPresent(replaced);

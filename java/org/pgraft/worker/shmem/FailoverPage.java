@@ -1,6 +1,7 @@
 package org.pgraft.worker.shmem;
 
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -80,6 +81,7 @@ public final class FailoverPage implements PostgresServer {
     private final SharedMemory memory;
     private final int page;
     private volatile Obstacle certificateWarning = Obstacle.NONE;
+    private volatile Obstacle secondCluster = Obstacle.NONE;
     private final Runnable wakeWorker;
     private final DatabaseCheckPage databases;
     private volatile boolean comparesRequirements;
@@ -335,6 +337,11 @@ public final class FailoverPage implements PostgresServer {
         certificateWarning = warning;
     }
 
+    /** Sets the warning that a removed member has recovered the cluster. */
+    public void secondCluster(Obstacle warning) {
+        secondCluster = warning;
+    }
+
     @Override
     public void compareRequirements(LeaderView seen, int primary) {
         comparesRequirements = seen.hasLackingServer();
@@ -355,6 +362,7 @@ public final class FailoverPage implements PostgresServer {
                 memory.readText(page + PgraftFailover.UNUSED_SLOT, PgraftFailover.UNUSED_SLOT_LENGTH));
         final boolean paused = memory.read(page + PgraftFailover.PAUSE_HOLDS_BACK_VACUUM) != 0;
         return Stream.of(
+                        secondCluster,
                         certificateWarning,
                         slot,
                         paused ? UnusedSlot.PAUSED_REPLAY : Obstacle.NONE,
@@ -506,10 +514,14 @@ public final class FailoverPage implements PostgresServer {
         if (changed.equals(membership)) {
             return;
         }
-        final String members = new TreeMap<>(changed.addresses())
-                .entrySet().stream()
-                        .map(member -> member.getKey() + "=" + member.getValue())
-                        .collect(Collectors.joining(" "));
+        // If the text is too long, it lacks the oldest removals.
+        final String members = Stream.concat(
+                        new TreeMap<>(changed.addresses())
+                                .entrySet().stream().map(member -> member.getKey() + "=" + member.getValue()),
+                        changed.removed().stream()
+                                .sorted(Comparator.reverseOrder())
+                                .map(node -> node + ":removed"))
+                .collect(Collectors.joining(" "));
         final int at = PgraftFailover.MEMBERSHIP;
         final long sequence = read(at + PgraftMembership.SEQUENCE) | 1;
         write(at + PgraftMembership.SEQUENCE, sequence);

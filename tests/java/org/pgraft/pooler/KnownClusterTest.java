@@ -134,13 +134,42 @@ final class KnownClusterTest extends RoutesFixture {
         assertEquals(to(), routes.forWrites(List.of(A)));
         see(A, PRIMARY, 3);
         assertEquals(to(), routes.forWrites(List.of(A)));
-        assertTrue(cluster.objection(new Membership(name, 0, 1, "main", Map.of()))
+        assertTrue(cluster.objection(new Membership(name, 0, 1, "main", Map.of(), Set.of()))
                 .orElseThrow()
                 .contains("pooler setup"));
 
         generation = 7;
         see(A, new ServerView(State.PRIMARY, 23, 300), 4);
         assertEquals(to(A), routes.forWrites(List.of(A)));
+    }
+
+    @Test
+    void when_a_removed_server_reports_a_recovery_then_it_changes_nothing_also_after_a_restart() {
+        members = "1=a:5432 2=b:5432 3:removed";
+        seeHealthyCluster();
+        final Map<String, String> saved = cluster.saved();
+        generation = 7;
+        members = "1= 2= 3=c:5432";
+        see(C, new ServerView(State.PRIMARY, 22, 100), 1);
+        assertEquals(to(A), routes.forWrites(List.of(A)));
+
+        start("", saved, A, B, C);
+        see(C, new ServerView(State.PRIMARY, 22, 100), 2);
+        generation = 0;
+        see(A, PRIMARY, 2);
+        assertEquals(to(A), routes.forWrites(List.of(A)));
+    }
+
+    @Test
+    void when_an_unknown_server_reports_a_recovery_then_the_removals_of_the_old_generation_end() {
+        start("", Map.of(), A, C, D);
+        members = "1=a:5432 3:removed";
+        see(A, PRIMARY, 0);
+        generation = 7;
+        members = "1= 3=c:5432 4=d:5432";
+        see(D, new ServerView(State.STANDBY, 22, 100), 1);
+        see(C, new ServerView(State.PRIMARY, 22, 100), 1);
+        assertEquals(to(C), routes.forWrites(List.of(A)));
     }
 
     @Test

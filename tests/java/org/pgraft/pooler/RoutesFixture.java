@@ -39,7 +39,12 @@ abstract class RoutesFixture {
     void see(Address server, ServerView view, long now) {
         final int node = server.host().charAt(0) - 'a' + 1;
         final Membership membership = new Membership(
-                name, generation, node, hasSites && node == 3 ? "far" : "main", Membership.parse(members));
+                name,
+                generation,
+                node,
+                hasSites && node == 3 ? "far" : "main",
+                Membership.parse(members),
+                Membership.parseRemoved(members));
         routes.see(server, view, Optional.of(membership).filter(any -> view.hasAnswered()), now);
     }
 

@@ -18,13 +18,14 @@ import org.pgraft.shared.os.ConfigException;
 final class DeclaredMembersTest {
     private static final String THREE = "# orders\n1=db1:7001\n\n 2=db2:7001\r\n3=db3:7001";
     private static final Health UP = Health.HEALTHY;
+    private static final int AT_OTHER_SITE = 4;
 
     private static List<Step> steps(String list, Health... members) throws ConfigException {
-        return DeclaredMembers.parse(list)
-                .steps(IntStream.rangeClosed(1, members.length)
-                        .mapToObj(id -> new MemberStatus(
-                                id, "", "db" + id, 7001, true, true, 0, 0, 0, 0, 0, 0, 0, members[id - 1]))
-                        .toList());
+        final List<MemberStatus> all = IntStream.rangeClosed(1, members.length)
+                .mapToObj(id ->
+                        new MemberStatus(id, "", "db" + id, 7001, true, true, 0, 0, 0, 0, 0, 0, 0, members[id - 1]))
+                .toList();
+        return DeclaredMembers.parse(list).steps(all, node -> node == AT_OTHER_SITE);
     }
 
     private static Step step(Kind kind, int node) {
@@ -46,6 +47,12 @@ final class DeclaredMembersTest {
     void when_a_member_is_not_listed_then_it_is_removed_only_after_it_has_stopped() throws Exception {
         assertEquals(List.of(), steps(THREE, UP, UP, UP, UP, Health.UNKNOWN));
         assertEquals(List.of(step(Kind.REMOVE, 5)), steps(THREE, UP, UP, UP, UP, Health.UNREACHABLE));
+    }
+
+    @Test
+    void when_a_member_of_a_site_that_may_take_over_is_silent_then_it_stays() throws Exception {
+        assertEquals(List.of(step(Kind.KEEP, 4)), steps(THREE, UP, UP, UP, Health.UNREACHABLE));
+        assertEquals(List.of(step(Kind.REMOVE, 4)), steps(THREE, UP, UP, UP, Health.REINSTALLED));
     }
 
     @Test

@@ -234,6 +234,11 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
     }
 
     @Override
+    public Set<Integer> removed() {
+        return Set.of();
+    }
+
+    @Override
     public boolean isRemoved() {
         return false;
     }

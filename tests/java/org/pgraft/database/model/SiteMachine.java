@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.rules.FailoverState;
@@ -18,6 +19,7 @@ final class SiteMachine {
     static final class Generation {
         final long id;
         final Set<Integer> voters = new HashSet<>();
+        final Set<Integer> removed = new HashSet<>();
         FailoverState state;
         List<Long> acknowledged = List.of();
 
@@ -36,6 +38,9 @@ final class SiteMachine {
     final List<Replaced> replaced = new ArrayList<>();
     Generation generation;
     long previous;
+
+    /** The removals that it has applied, by directory. */
+    final Set<UUID> knownRemoved = new HashSet<>();
 
     /** Machines reach each other if they are in the same part of the network. */
     int part;
@@ -57,6 +62,18 @@ final class SiteMachine {
         return server.node;
     }
 
+    static UUID directory(int node) {
+        return new UUID(0, node);
+    }
+
+    boolean isRemoved() {
+        return generation.removed.contains(node());
+    }
+
+    void learnRemovals() {
+        generation.removed.forEach(node -> knownRemoved.add(directory(node)));
+    }
+
     boolean reaches(SiteMachine other) {
         return !server.off && !other.server.off && part == other.part;
     }
@@ -71,6 +88,7 @@ final class SiteMachine {
     void enter(Generation next) {
         previous = generation.id;
         generation = next;
+        knownRemoved.clear();
         current = false;
         copied = false;
         cold = true;

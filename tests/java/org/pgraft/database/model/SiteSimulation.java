@@ -111,13 +111,61 @@ final class SiteSimulation {
             }
             work();
         }
+        repair();
+        settle();
+        return this;
+    }
+
+    /**
+     * Site b is cut off and recovers, while site a removes some or all of its members. When the network returns, site a
+     * must be fenced if a member that it has not removed belongs to the recovery, and only then.
+     */
+    SiteSimulation drill() {
+        settle();
+        faulty = true;
+        machines.values().forEach(machine -> machine.part = machine.site.equals("a") ? 0 : 1);
+        for (int step = 0; step < STEPS; step++) {
+            if (random.nextInt(200) == 0) {
+                disturbDrill(any());
+            }
+            work();
+        }
+        repair();
+        final Generation first = generations.get(0L);
+        final boolean fences = machines.values().stream()
+                .anyMatch(machine -> machine.generation != first && !first.removed.contains(machine.node()));
+        for (int step = 0; step < STEPS; step++) {
+            work();
+        }
+        final boolean fenced = machines.get(1).generation != first;
+        require(fences || !fenced, "a removed member has fenced the cluster");
+        require(fenced || !fences, "a recovery has not fenced the cluster");
+        if (generations.size() > 1 && !first.removed.isEmpty()) {
+            events.add(fenced ? "fenced by the rest" : "recovery ignored");
+        }
+        settle();
+        return this;
+    }
+
+    private void disturbDrill(SiteMachine machine) {
+        final SiteMachine leader = any();
+        if (machine.site.equals("a")) {
+            machine.restart();
+            machine.server.off = random.nextBoolean();
+        } else if (leader.site.equals("b")) {
+            recover(machine);
+        } else if (hasLeader(leader)) {
+            leader.generation.removed.add(machine.node());
+            connected(leader).forEach(SiteMachine::learnRemovals);
+        }
+    }
+
+    private void repair() {
         faulty = false;
         for (SiteMachine machine : machines.values()) {
             machine.part = 0;
             machine.server.off = false;
         }
-        settle();
-        return this;
     }
 
     private void settle() {
@@ -250,7 +298,14 @@ final class SiteSimulation {
     private List<SiteMachine> connected(SiteMachine machine) {
         return machines.values().stream()
                 .filter(other -> machine.reaches(other) && other.generation == machine.generation)
+                .filter(other -> other.isRemoved() == machine.isRemoved())
                 .toList();
+    }
+
+    private Set<Integer> members(Generation generation) {
+        final Set<Integer> members = new TreeSet<>(machines.keySet());
+        members.removeAll(generation.removed);
+        return members;
     }
 
     private boolean hasLeader(SiteMachine machine) {
@@ -274,7 +329,8 @@ final class SiteSimulation {
                         .max()
                         .orElseThrow()
                 - 1;
-        return new PrimaryDecision.Cluster(machines.keySet(), reports, expired, 0, Map.of(), WalEnd.EMPTY, archived);
+        return new PrimaryDecision.Cluster(
+                members(machine.generation), reports, expired, 0, Map.of(), WalEnd.EMPTY, archived);
     }
 
     private void lead(SiteMachine machine) {
@@ -307,6 +363,7 @@ final class SiteSimulation {
         final FailoverState state = machine.generation.state;
         final List<SiteMachine> others = machines.values().stream()
                 .filter(other -> !other.site.equals(state.activeSite())
+                        && !machine.generation.removed.contains(other.node())
                         && !state.orders().recovery().isPending(other.node()))
                 .toList();
         return !state.isRecovering()
@@ -363,7 +420,9 @@ final class SiteSimulation {
         final SiteMachine machine = any();
         final SiteMachine other = any();
         if (machine.reaches(other) && other.generation.id > machine.generation.id && random.nextInt(5) == 0) {
-            machine.enter(other.generation);
+            if (isFenced(machine, other)) {
+                machine.enter(other.generation);
+            }
         } else if (hasLeader(machine) && random.nextInt(8) == 0) {
             lead(machine);
         } else if (machine.slow && faulty && random.nextInt(10) != 0) {
@@ -373,6 +432,14 @@ final class SiteSimulation {
         } else if (hasLeader(machine)) {
             act(machine);
         }
+    }
+
+    /** As {@code RemovedSenders} does, the member also asks the voters that it reaches. */
+    private boolean isFenced(SiteMachine member, SiteMachine sender) {
+        return machines.values().stream()
+                .filter(other -> member.reaches(other) && other.generation == member.generation)
+                .filter(other -> other == member || member.generation.voters.contains(other.node()))
+                .allMatch(other -> rules.mayFence(other.knownRemoved, SiteMachine.directory(sender.node())));
     }
 
     /** The address in the state leads to the primary, whatever has become of it. */
@@ -397,6 +464,7 @@ final class SiteSimulation {
         final SimulatedServer server = machine.server;
         server.read(generation.state);
         machine.current = true;
+        machine.learnRemovals();
         final SiteMachine primary = machines.get(generation.state.primary());
         machine.cold &= primary == null
                 || !connected(machine).contains(primary)
@@ -546,10 +614,11 @@ final class SiteSimulation {
             return false;
         }
         final Set<Integer> active = state.orders().sites().members(primary.site);
-        return state.orders().sites().names().size() == machines.size()
+        return state.orders().sites().names().keySet().equals(members(generation))
                 && active.containsAll(generation.voters)
                 && (active.size() < 3 || generation.voters.equals(active))
-                && machines.values().stream()
+                && members(generation).stream()
+                        .map(machines::get)
                         .allMatch(machine -> machine.generation == generation
                                 && (machine == primary
                                         || (machine.server.receiving && machine.server.follows == state.epoch()))

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Collection;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -48,11 +50,44 @@ final class SiteSimulationTest {
                 events);
     }
 
+    @Test
+    void when_members_of_a_recovered_site_are_removed_then_only_the_others_fence_the_cluster() {
+        final Set<String> events = new TreeSet<>();
+        for (int seed = 0; seed < RUNS; seed++) {
+            events.addAll(new SiteSimulation(new Rules(), seed, 3, 1 + seed % 3).drill().events);
+        }
+        assertTrue(events.containsAll(Set.of("recovery ignored", "fenced by the rest")), events::toString);
+    }
+
+    @Test
+    void when_a_removed_member_can_fence_then_the_simulation_detects_it() {
+        assertDetected("a removed member has fenced", SiteSimulation::drill, new Rules() {
+            @Override
+            public boolean mayFence(Set<UUID> removed, UUID sender) {
+                return true;
+            }
+        });
+    }
+
+    @Test
+    void when_one_removal_silences_a_whole_site_then_the_simulation_detects_it() {
+        assertDetected("a recovery has not fenced", SiteSimulation::drill, new Rules() {
+            @Override
+            public boolean mayFence(Set<UUID> removed, UUID sender) {
+                return removed.isEmpty();
+            }
+        });
+    }
+
     private static void assertDetected(String violation, Rules broken) {
+        assertDetected(violation, SiteSimulation::run, broken);
+    }
+
+    private static void assertDetected(String violation, Consumer<SiteSimulation> run, Rules broken) {
         final String found = assertThrows(
                         Violation.class,
                         () -> IntStream.range(0, RUNS_MAX)
-                                .forEach(seed -> new SiteSimulation(broken, seed, 3, 3).run()))
+                                .forEach(seed -> run.accept(new SiteSimulation(broken, seed, 3, 3))))
                 .getMessage();
         assertTrue(found.startsWith(violation), found);
     }

@@ -106,7 +106,7 @@ final class BlockedCommandsTest extends MachinesFixture {
     }
 
     @Test
-    void when_the_lost_primary_has_left_a_lock_on_the_catalog_then_the_hint_of_recover_works() throws Exception {
+    void when_the_lost_primary_has_left_a_lock_on_the_catalog_then_recover_works() throws Exception {
         TestNode n2 = joined(token);
         try (Session holder = n1.connect();
                 Session observer = n2.connect()) {
@@ -116,14 +116,7 @@ final class BlockedCommandsTest extends MachinesFixture {
                     () -> observer.truth("SELECT bool_or(mode = 'AccessExclusiveLock') FROM pg_locks"));
             n1.kill();
         }
-        Machines.assertRefused("run pgraft leave --force", n2, "recover", "--yes");
-
-        pgraft(n2, "leave", "--force", "--yes");
-        n2.startServer();
-        n2.host()
-                .run(n2.host().binaries() + "/pg_ctl", "promote", "-D", n2.data())
-                .orFail("pg_ctl");
-        pgraft(n2, "init", "--yes");
+        assertContains(pgraft(n2, "recover", "--yes"), "n2 is the primary");
 
         awaitWrite(n2);
         assertEquals(5000, n2.number("SELECT count(*) FROM item"));

@@ -19,7 +19,7 @@ final class OrdinaryDayTest extends SitesFixture {
         n2.kill();
         assertRefused("too few members of site b respond", n1, "rotate", "--yes");
 
-        pgraft(n1, "remove", "n2");
+        pgraft(n1, "remove", "n2", "--yes");
         pgraft(n1, "rotate", "--yes");
         n2.startServer();
 

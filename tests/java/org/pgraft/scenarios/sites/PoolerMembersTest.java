@@ -1,12 +1,17 @@
 package org.pgraft.scenarios.sites;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
+import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.harness.Await;
+import org.pgraft.harness.Machines;
+import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -126,6 +131,45 @@ final class PoolerMembersTest extends SitesFixture {
                         .filter(line -> line.contains("reads: new transactions"))
                         .reduce("", (earlier, later) -> later)
                         .endsWith(route));
+    }
+
+    @Test
+    void when_a_removed_site_has_recovered_then_it_changes_neither_the_cluster_nor_its_pooler() throws Exception {
+        form(1, 1);
+        TestNode n2 = b.get(0);
+        pooler = TestPooler.started(machines.database(), "--site=b");
+        List<NodeHost> production = List.of(n1.host(), pooler.machine().host());
+        n2.host().isolateFrom(production);
+        awaitNoLeader(n2);
+        pgraft(n2, "recover", "--yes");
+        n1.rows("INSERT INTO orders VALUES (2)");
+        assertRefused("n2 can then no longer fence this cluster", n1, "remove", "n2");
+        pgraft(n1, "remove", "n2", "--yes");
+        pooler.await("the agent knows of the removal", () -> pooler.logged("the removed nodes are 2") > 0);
+
+        machines.cluster().heal();
+        awaitTwoClusters(true);
+        pooler.await("n2 is ignored", () -> pooler.logged("ignored, because it was removed") > 0);
+        n1.stop("fast");
+        n1.startServer();
+        pooler.close();
+        pooler.launch();
+        awaitTwoClusters(true);
+        awaitServer(pooler::connect, n1);
+        awaitWrite(n1);
+        awaitRows(a, 2);
+
+        assertContains(Machines.run(n1, "doctor").text(), "run pgraft leave --force on n2");
+        assertContains(pgraft(n2, "leave", "--force", "--yes"), "is stopped; its copy of the data stays");
+        awaitTwoClusters(false);
+        awaitWrite(n1);
+    }
+
+    private void awaitTwoClusters(boolean reported) throws InterruptedException {
+        Await.value(
+                "doctor reports two clusters: " + reported,
+                () -> n1.text("SELECT coalesce(string_agg(problem, ' '), '') FROM pgraft_doctor()"),
+                problems -> problems.contains("two clusters accept writes") == reported);
     }
 
     @Test

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
@@ -69,6 +70,32 @@ final class RecoveryTest extends SitesFixture {
         pgraft(n3, "reinit", "n1", "--yes");
         awaitRows(a, 3);
         assertContains(pgraft(n3, "switchover", "--site=a"), "n1 is the primary");
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_survivor_accepts_no_session_then_it_recovers_all_the_same() throws Exception {
+        form(1, 1);
+        TestNode n2 = b.get(0);
+        try (Session open = n1.connect()) {
+            open.run("BEGIN");
+            for (int savepoint = 0; savepoint < 70; savepoint++) {
+                open.run("SAVEPOINT s; INSERT INTO orders VALUES (0)");
+            }
+            n1.rows("CHECKPOINT");
+            n1.rows("INSERT INTO orders VALUES (2)");
+            awaitRows(b, 2);
+            n2.rows("CHECKPOINT");
+            n1.kill();
+        }
+        n2.stop("fast");
+        long starts = n2.logged("consistent recovery state reached");
+        n2.launch();
+        Await.until("n2 has replayed its WAL", () -> n2.logged("consistent recovery state reached") > starts);
+
+        assertContains(pgraft(n2, "recover", "--yes"), "last commit on this server is unknown", "n2 is the primary");
+        awaitWrite(n2);
+        awaitRows(b, 2);
     }
 
     @Test
