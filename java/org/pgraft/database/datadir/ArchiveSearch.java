@@ -39,6 +39,9 @@ public final class ArchiveSearch {
     private final WalEnd end;
     private long segmentBytes;
 
+    /** The latest unknown timeline that leaves the WAL of the server before its end; null if there is none. */
+    private History otherBranch;
+
     /** The answer if the time limit expires now. */
     private volatile ArchivedWal found = ArchivedWal.SILENT;
 
@@ -76,6 +79,9 @@ public final class ArchiveSearch {
         try {
             segmentBytes = segmentBytes();
             search(branch(current));
+            if (found.equals(ArchivedWal.NOTHING) && otherBranch != null) {
+                found = describe(otherBranch);
+            }
         } catch (IOException | RuntimeException e) {
             LOG.warn("could not look for later WAL in the archive: {}", e.toString());
         } catch (InterruptedException e) {
@@ -97,8 +103,13 @@ public final class ArchiveSearch {
             if (history.isEmpty()) {
                 break;
             }
-            if (!history.get().isPlaceholder() && history.get().contains(new WalEnd(served, 0))) {
+            if (history.get().isPlaceholder() || !history.get().contains(new WalEnd(served, 0))) {
+                continue;
+            }
+            if (history.get().contains(end)) {
                 latest = history;
+            } else {
+                otherBranch = history.get();
             }
         }
         for (long timeline = known; latest.isEmpty() && timeline > end.epoch(); timeline--) {
@@ -111,11 +122,7 @@ public final class ArchiveSearch {
 
     private void search(History history) throws IOException, InterruptedException {
         if (!history.contains(end)) {
-            final long begin = WalEnd.forks(history.text()).stream()
-                    .mapToLong(WalEnd::position)
-                    .max()
-                    .orElse(0);
-            found = has(history, begin / segmentBytes) ? detached(history) : ArchivedWal.NOTHING;
+            found = has(history, begin(history) / segmentBytes) ? detached(history) : ArchivedWal.NOTHING;
             return;
         }
         // The last record in a file can be incomplete, so the server can have whole files after its end.
@@ -159,19 +166,39 @@ public final class ArchiveSearch {
                 Kind.FILES, timeline == end.epoch() ? 0 : timeline, name(history, first), name(history, last));
     }
 
-    /** An archive that is down answers as if it had no files. So it must deliver an earlier one. */
+    /**
+     * An archive that is down, or has deleted old files, answers as if it had no later ones. So it must deliver the
+     * previous file, or the history of a timeline that has no file yet.
+     */
     private void searchAfterGap(History history, long missing) throws IOException, InterruptedException {
-        if (missing > end.position() / segmentBytes
-                || history(history.timeline()).isPresent()
-                || (missing > 0 && has(history, missing - 1))) {
-            found = ArchivedWal.NOTHING;
-        }
         for (long distance = 1; distance <= DISTANCE_MAX; distance *= 2) {
             if (has(history, missing + distance)) {
                 found = detached(history);
                 return;
             }
         }
+        if (missing > end.position() / segmentBytes
+                || history(history.timeline())
+                        .filter(own -> begin(own) / segmentBytes >= missing)
+                        .isPresent()
+                || (missing > 0 && has(history, missing - 1))) {
+            found = ArchivedWal.NOTHING;
+        }
+    }
+
+    /** The position at which a timeline begins. */
+    private static long begin(History history) {
+        return WalEnd.forks(history.text()).stream()
+                .mapToLong(WalEnd::position)
+                .max()
+                .orElse(0);
+    }
+
+    /** The lost members can have continued there. But so can a copy of the database that somebody has restored. */
+    private ArchivedWal describe(History other) throws IOException, InterruptedException {
+        return has(other, begin(other) / segmentBytes)
+                ? new ArchivedWal(Kind.OTHER_BRANCH, other.timeline(), "", "")
+                : ArchivedWal.NOTHING;
     }
 
     private static ArchivedWal detached(History history) {

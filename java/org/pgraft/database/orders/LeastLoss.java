@@ -11,6 +11,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
+import org.pgraft.database.rules.Replay;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -54,8 +55,9 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
 
     private String advice(ServerReport best, UnaryOperator<String> order) {
         final Optional<Obstacle> better = betterThan(best);
-        if (better.isEmpty() && isAsking(best)) {
-            return name(best) + " is asking the WAL archive for later commits. Wait a few seconds.";
+        final Optional<String> awaited = awaited(best);
+        if (awaited.isPresent()) {
+            return "Accept no loss yet, because " + awaited.get() + ".";
         }
         return unanswered(best, true).map(clause -> "Also, " + clause + ". ").orElse("")
                 + better.map(way -> "If the missing servers are lost for good, do not accept a loss yet: " + way.text()
@@ -63,8 +65,32 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
                         .orElseGet(() -> order.apply(name(best)));
     }
 
+    /** The answer that is still on its way and can change the choice of this server, as a clause. */
+    Optional<String> awaited(ServerReport target) {
+        final boolean least = betterThan(target).isEmpty();
+        return copies().filter(server -> server.node() != target.node() || !least)
+                .filter(LeastLoss::replays)
+                .min(Comparator.comparing(ServerReport::node))
+                .map(server -> name(server) + " still replays its WAL")
+                .or(() -> least && isAsking(target)
+                        ? Optional.of(name(target) + " is asking the WAL archive for later commits")
+                        : Optional.empty());
+    }
+
+    /** After its start, a server shows less WAL than it has. One that does not reach the end is not awaited. */
+    private static boolean replays(ServerReport server) {
+        return server.role() == Role.STANDBY
+                && !server.ready()
+                && server.replay().equals(Replay.NONE)
+                && !isHeld(server);
+    }
+
+    private static boolean isHeld(ServerReport server) {
+        return server.columns().contains("replay_held=true");
+    }
+
     /** Whether the archive can still answer within its time limit. */
-    boolean isAsking(ServerReport target) {
+    private static boolean isAsking(ServerReport target) {
         return target.flushed().archived().kind() == ArchivedWal.Kind.ASKING;
     }
 
@@ -73,7 +99,17 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         return copies().max(byWal())
                 .filter(best -> !rules.losesLeast(counted(target), counted(best)))
                 .map(best -> new Obstacle(name(best) + " has more WAL than " + name(target), way(best)))
-                .or(() -> target.flushed().archived().ahead(name(target)));
+                .or(() -> target.flushed().archived().ahead(name(target)))
+                .or(() -> foundByOthers(target));
+    }
+
+    /** The archive can fail on one machine only. */
+    private Optional<Obstacle> foundByOthers(ServerReport target) {
+        return copies().filter(server -> target.flushed().archived().kind() == ArchivedWal.Kind.SILENT)
+                .filter(server -> rules.losesLeast(counted(server), counted(target)))
+                .sorted(byWal().reversed())
+                .flatMap(server -> server.flushed().archived().ahead(name(server)).stream())
+                .findFirst();
     }
 
     /**
@@ -110,7 +146,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         if (server.role() == Role.FAILED) {
             return Optional.of(" (its recovery has failed)");
         }
-        if (server.columns().contains("replay_held=true")) {
+        if (isHeld(server)) {
             return Optional.of(" (its replay is delayed or paused)");
         }
         return server.ready() ? Optional.empty() : Optional.of(" (it still replays its WAL)");
@@ -153,7 +189,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
     private Comparator<ServerReport> byWal() {
         return Comparator.comparingLong(this::counted)
                 .thenComparing(this::isElectable)
-                .thenComparing(server -> state.contains(server.knownEnd()))
+                .thenComparing(server -> !state.hasAbandoned(server.knownEnd()))
                 .thenComparing(server -> server.promotable() && server.member().site().mayLead())
                 .thenComparing(ServerReport::end)
                 .thenComparing(server -> -server.node());

@@ -300,6 +300,14 @@ public final class OperatorRequests {
     /** The operator accepts the loss of what the missing servers have, and may not know of other copies. */
     private void requireLeastLoss(ServerReport target, LeastLoss loss) throws PgraftException {
         final String server = "server \"" + names.apply(target.node()) + "\"";
+        final Optional<String> awaited = loss.awaited(target);
+        if (awaited.isPresent()) {
+            throw new PgraftException(
+                    SqlState.NOT_ACCEPTED,
+                    "it is not known yet whether " + server + " has the most WAL",
+                    "The reason is that " + awaited.get() + ".",
+                    "Retry in a few seconds. If you cannot wait, add --force, or force => true.");
+        }
         final Optional<Obstacle> better = loss.betterThan(target);
         if (better.isPresent()) {
             throw refused(
@@ -310,13 +318,6 @@ public final class OperatorRequests {
                                     .orElse("")
                             + ".",
                     better.get().hint() + " To lose them nevertheless, add --force, or force => true.");
-        }
-        if (loss.isAsking(target)) {
-            throw new PgraftException(
-                    SqlState.NOT_ACCEPTED,
-                    server + " is asking the WAL archive for later commits",
-                    "",
-                    "Retry in a few seconds.");
         }
     }
 

@@ -49,7 +49,7 @@ public record Survivors(
         return found.values().stream()
                 .filter(survivor -> survivor.obstacle().isEmpty())
                 .max(byCountedWal()
-                        .thenComparing(each -> state.contains(each.wal()))
+                        .thenComparing(each -> !state.hasAbandoned(each.wal()))
                         .thenComparing(Survivor::wal)
                         .thenComparing(LOG)
                         .thenComparing(each -> -each.node()))
@@ -163,6 +163,10 @@ public record Survivors(
                     + names.apply(survivor.node()) + ", and repeat the command");
         } else if (!survivor.replayed() && !survivor.wal().equals(WalEnd.EMPTY)) {
             warnings.add("may have more WAL than it has replayed. Wait, or end its delay, and repeat the command");
+        } else if (founder.archived().kind() == ArchivedWal.Kind.SILENT
+                && byCountedWal().compare(survivor, founder) == 0) {
+            // The archive can fail on one machine only.
+            survivor.archived().ahead(names.apply(survivor.node())).ifPresent(ahead -> warnings.add(ahead.text()));
         }
         return String.join("; ", warnings);
     }

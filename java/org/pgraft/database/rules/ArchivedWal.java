@@ -27,7 +27,9 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
         /** It has files that continue the WAL of the server. */
         FILES,
         /** It has later WAL after a gap, or on a timeline that the server has passed. Only a backup leads there. */
-        DETACHED
+        DETACHED,
+        /** It has a timeline that leaves the WAL of the server earlier. Nobody knows whether the cluster used it. */
+        OTHER_BRANCH
     }
 
     /** The WAL that only the archive has, and how the server gets it; empty if none is known. */
@@ -46,6 +48,12 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
                         "To keep it, run pgraft restore --latest --timeline=" + timeline + " --server=" + server
                                 + " before clients write again. This needs a base backup, and a majority or a"
                                 + " completed pgraft recover."));
+            case OTHER_BRANCH ->
+                Optional.of(new Obstacle(
+                        "the WAL archive has timeline " + timeline + ", which lacks the last WAL of " + server,
+                        "If a restored copy has written it, ignore it. Only if the lost members have continued on it,"
+                                + " run pgraft restore --latest --timeline=" + timeline + " after the recovery."
+                                + " This discards the commits that only " + server + " has."));
         };
     }
 

@@ -479,6 +479,11 @@ public record FailoverState(
         return true;
     }
 
+    /** Whether a log has WAL that a later primary lacked when it admitted clients. */
+    public boolean hasAbandoned(WalEnd end) {
+        return !contains(end) && promotions.stream().anyMatch(later -> later.epoch() > end.epoch() && later.hasServed());
+    }
+
     /**
      * The position at which the log of the primary leaves the timeline of a server. The server may discard the WAL
      * after it. {@link WalEnd#EMPTY} if there is no such position.

@@ -61,7 +61,7 @@ public final class FailoverCommand implements Action {
         out.field("primary", member.name());
     }
 
-    /** The order is not accepted while the server asks the WAL archive. One with an unknown outcome is not repeated. */
+    /** The order is not accepted until all copies are known. One with an unknown outcome is not repeated. */
     private void order(Member member) throws IOException, InterruptedException {
         final long deadline = System.nanoTime() + limit.or(ARCHIVE_LIMIT).toNanos();
         while (true) {

@@ -92,9 +92,10 @@ record RecoveryTarget(Map<String, String> options) {
      *
      * @param all see {@link Backup#all}
      */
-    Optional<Obstacle> passedOver(List<Backup> all, Route route) throws Refusal {
+    Optional<Obstacle> passedOver(List<Backup> all, Route route) throws IOException, InterruptedException {
         final Backup.Facts used = route.backup().facts();
-        final Backup.Facts newest = beforeTarget(all).get(0).facts();
+        final Backup latest = beforeTarget(all).get(0);
+        final Backup.Facts newest = latest.facts();
         final String cause = "the newer backup \"" + newest.name() + "\" is not used, because it ";
         if (newest.equals(used)) {
             return Optional.empty();
@@ -108,7 +109,7 @@ record RecoveryTarget(Map<String, String> options) {
                         ? new Obstacle(cause + "belongs to another cluster", "To restore it, name it with --backup.")
                         : new Obstacle(
                                 cause + "does not lead to timeline " + route.timeline(),
-                                "To restore it, add --timeline=" + newest.end().epoch() + "."));
+                                "To restore it, add --timeline=" + lastAfter(latest, newest.end(), route.history()) + "."));
     }
 
     /** Chooses the first backup that leads to the target. Those of other clusters come last. */

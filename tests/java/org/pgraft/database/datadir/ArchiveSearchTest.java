@@ -121,7 +121,27 @@ final class ArchiveSearchTest {
 
         archiveHistory(3, END.position() - 1);
         archive(3, 3, 4);
+        elect(END.position() - 1);
         assertEquals(new ArchivedWal(Kind.DETACHED, 3, "", ""), search(false));
+    }
+
+    @Test
+    void when_a_restored_copy_has_archived_a_timeline_then_it_does_not_hide_the_wal_of_the_cluster() throws Exception {
+        archiveHistory(3, SEGMENT + 1);
+        archive(3, 1, 2);
+        assertEquals(new ArchivedWal(Kind.OTHER_BRANCH, 3, "", ""), search(false));
+
+        archive(2, 3, 6);
+        assertEquals(new ArchivedWal(Kind.FILES, 0, name(2, 3), name(2, 6)), search(false));
+    }
+
+    @Test
+    void when_the_archive_has_deleted_the_files_of_the_server_then_it_can_have_later_ones() throws Exception {
+        Files.writeString(archive.resolve(ArchiveReader.historyName(2)), "1\t0/10\tnone\n");
+        Files.delete(archive.resolve(name(2, 2)));
+        archive(2, 600, 602);
+
+        assertEquals(ArchivedWal.SILENT, search(true));
     }
 
     @Test

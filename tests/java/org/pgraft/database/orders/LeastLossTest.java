@@ -106,6 +106,17 @@ final class LeastLossTest {
         reportWithoutPriority(false, 900);
         assertAllHints("pgraft.failover_priority = 100 on n3");
 
+        // After the restart, it shows only what it has replayed.
+        servers.reports.put(3, standby(3).promised(2).ready(false).end(2, 300).build());
+        assertTrue(doctor().endsWith("Accept no loss yet, because n3 still replays its WAL."), doctor());
+        for (String server : List.of("n2", "n3")) {
+            assertEquals(
+                    SqlState.NOT_ACCEPTED,
+                    assertThrows(PgraftException.class, () -> order(Kind.FAILOVER, server, true))
+                            .failure()
+                            .sqlState());
+        }
+
         servers.report(3, Role.STANDBY, 100, 900);
         assertTrue(doctor().endsWith(LeastLoss.statement("n3")), doctor());
         assertTrue(refusal(true).failure().hint().contains(LeastLoss.statement("n3")));
@@ -126,6 +137,9 @@ final class LeastLossTest {
         servers.grant(1);
         servers.reports.remove(1);
         servers.report(3, Role.STANDBY, 100, 900);
+        assertTrue(doctor().endsWith(LeastLoss.statement("n3")), "n1 has not admitted clients yet");
+
+        servers.state = servers.state.withOutage(0);
 
         assertTrue(doctor().endsWith(LeastLoss.statement("n2")), doctor());
         assertEquals(2, order(Kind.FAILOVER, "n2", true).node());
@@ -139,6 +153,16 @@ final class LeastLossTest {
 
         answer(new ArchivedWal(ArchivedWal.Kind.FILES, 0, "A", "D"));
         assertAllHints("stop PostgreSQL on n2, copy the files A to D from the archive");
+    }
+
+    @Test
+    void when_the_archive_answers_only_on_another_server_then_that_answer_counts() {
+        answer(ArchivedWal.SILENT);
+        servers.report(3, Role.STANDBY, 100, 500);
+        servers.reports.computeIfPresent(
+                3, (node, server) -> server.with(new ArchivedWal(ArchivedWal.Kind.FILES, 0, "A", "D")));
+
+        assertAllHints("stop PostgreSQL on n3, copy the files A to D from the archive");
     }
 
     @Test

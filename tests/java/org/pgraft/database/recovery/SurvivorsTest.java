@@ -72,6 +72,7 @@ final class SurvivorsTest {
     void when_a_survivor_has_more_wal_on_an_abandoned_branch_then_it_is_not_chosen() throws Exception {
         servers.openElection();
         servers.grant(3);
+        servers.state = servers.state.withOutage(0);
         Survivor atFork = survivor(5, FIVE, 10, new WalEnd(2, 400), false, true);
         assertEquals(
                 atFork,

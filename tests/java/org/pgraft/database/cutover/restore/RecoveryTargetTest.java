@@ -106,6 +106,13 @@ final class RecoveryTargetTest {
                         "monday to 24; the newer backup \"tuesday\" is not used, because it does not lead to timeline"
                                 + " 24"),
                 followHint());
+
+        final RecoveryTarget other = new RecoveryTarget(Map.of("timeline", "24"));
+        assertEquals(
+                "To restore it, add --timeline=23.",
+                other.passedOver(backups, other.route(backups, FailoverState.INITIAL))
+                        .orElseThrow()
+                        .hint());
     }
 
     @Test
