@@ -97,7 +97,8 @@ final class KnownCluster {
             return Optional.of(
                     "it belongs to the cluster \"" + server.cluster() + "\", not to \"" + name + "\"" + remedy);
         }
-        if (removed.contains(server.node())) {
+        // Within a generation, a new member can have got the id of a removed one.
+        if (server.generation() > generation && removed.contains(server.node())) {
             return Optional.of("it was removed from the cluster" + remedy);
         }
         if (server.generation() < generation) {

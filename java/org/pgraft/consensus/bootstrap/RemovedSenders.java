@@ -1,9 +1,11 @@
 package org.pgraft.consensus.bootstrap;
 
+import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -109,9 +111,25 @@ public final class RemovedSenders {
             return false;
         }
         try {
-            return ask(notice).stream().noneMatch(CompletableFuture::join);
+            if (ask(notice).stream().noneMatch(CompletableFuture::join)) {
+                return true;
+            }
+            remember(notice);
+            return false;
         } finally {
             asking.set(false);
+        }
+    }
+
+    /** The voters can be silent when the next notice arrives. */
+    private void remember(GenerationProto notice) {
+        record(notice);
+        try {
+            identity.rememberRemoved(Map.of(
+                    notice.getSender(),
+                    Messages.uuid(true, notice.getSenderDirectory()).orElseThrow()));
+        } catch (IOException e) {
+            LOG.warn("could not write the removed members to the identity file: {}", e.toString());
         }
     }
 

@@ -104,7 +104,23 @@ public final class RecoveryService {
 
     /** A copy of the store in the staging directory. */
     private record Copy(
-            Map<Integer, MemberRecord> members, FailoverState state, LogPosition log, long revision, boolean current) {
+            Map<Integer, MemberRecord> members,
+            Set<Integer> removed,
+            FailoverState state,
+            LogPosition log,
+            long revision,
+            boolean current) {
+        /** Returns this copy, unless the cluster has removed the member that asks for it. */
+        Copy askedBy(int sender) throws PgraftException {
+            if (removed.contains(sender)) {
+                throw refused(
+                        "this server was removed from the cluster, which still has other members",
+                        "",
+                        "Run the command on one of them.");
+            }
+            return this;
+        }
+
         String nameOf(int node) {
             return Optional.ofNullable(members.get(node))
                     .map(MemberRecord::name)
@@ -187,7 +203,7 @@ public final class RecoveryService {
                     .setPatienceNanos(patienceNanos));
             result(
                     founder == self
-                            ? found(order).join()
+                            ? found(self, order).join()
                             : await(call(copy, founder, Kind.RECOVER, order, deadlineNanos), copy.nameOf(founder)));
         }
         return Row.response(survivors.rows());
@@ -288,19 +304,20 @@ public final class RecoveryService {
         if (!identity.identity().member()) {
             return CompletableFuture.completedFuture(Answer.refused("the server is not a member"));
         }
+        final int sender = message.from();
         final ByteBuffer body = message.body();
-        return (message.kind() == Kind.RECOVER ? found(body) : backups.work(() -> describe(body)))
+        return (message.kind() == Kind.RECOVER ? found(sender, body) : backups.work(() -> describe(sender, body)))
                 .thenApply(response -> new Answer(Verdict.ANSWERED, response));
     }
 
     /** A member that has a leader ends the recovery anyway, and needs no copy. */
-    private ByteBuffer describe(ByteBuffer survey) throws PgraftException, IOException {
+    private ByteBuffer describe(int sender, ByteBuffer survey) throws PgraftException, IOException {
         if (node.hasLeader()) {
             throw Survivors.notNeeded();
         }
         askedNanos = clock.nanos();
         final SurveyProto in = Messages.decode(survey, SurveyProto.parser(), "question for a survivor");
-        return Responses.ok(survivor(copy(), in.getArchiveNanos()).encode());
+        return Responses.ok(survivor(copy().askedBy(sender), in.getArchiveNanos()).encode());
     }
 
     private Copy copy() throws PgraftException, IOException {
@@ -314,6 +331,10 @@ public final class RecoveryService {
                     store.members().stream()
                             .filter(member -> !member.removed())
                             .collect(Collectors.toMap(MemberRecord::node, member -> member)),
+                    store.members().stream()
+                            .filter(MemberRecord::removed)
+                            .map(MemberRecord::node)
+                            .collect(Collectors.toSet()),
                     failover.version() == 0 ? FailoverState.INITIAL : FailoverState.decode(failover.state()),
                     store.position(),
                     store.stats().revision(),
@@ -344,10 +365,10 @@ public final class RecoveryService {
                 asks ? node.archived(wal, copy.state(), archiveNanos) : ArchivedWal.NOTHING);
     }
 
-    private CompletableFuture<ByteBuffer> found(ByteBuffer order) {
+    private CompletableFuture<ByteBuffer> found(int sender, ByteBuffer order) {
         return backups.work(() -> {
             final RecoverProto in = Messages.decode(order, RecoverProto.parser(), "order to recover");
-            final Copy copy = copy();
+            final Copy copy = copy().askedBy(sender);
             final Survivor own = survivor(copy, 0);
             new Survivors(new Rules(), own.members(), Map.of(self, own), copy.state(), copy::nameOf).founder();
             final long previous = identity.identity().generation().current();

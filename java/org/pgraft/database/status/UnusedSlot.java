@@ -21,7 +21,7 @@ public final class UnusedSlot {
         return new Obstacle(
                 "the unused replication slot \"" + slot + "\" holds back VACUUM",
                 SlotName.isOfMember(slot)
-                        ? "Start the member that uses it, or remove the member with pgraft_remove_node(). " + drop
+                        ? "Start the member that uses it, or remove the member with pgraft remove. " + drop
                                 + " if the member stays off for long; it may then need a new copy."
                         : drop
                                 + " if no subscriber needs it. A slot stays on its server when another one becomes the"

@@ -6,7 +6,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
+import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
@@ -44,8 +46,9 @@ public final class RemoveCommand implements Action {
             }
             out.field("removed", member.map(Member::name).orElse(null));
             if (member.isPresent()) {
-                session.rows(
-                        "SELECT pgraft_remove_node($1::integer)", member.get().id());
+                remove(member.get().id(), session);
+            } else if (name.matches("[1-9]\\d{0,8}")) {
+                finishRemoval(Integer.parseInt(name), session);
             }
             final Optional<Sandbox> sandbox = target.sandbox();
             // Also after an interrupted command, which has already removed the member.
@@ -57,6 +60,28 @@ public final class RemoveCommand implements Action {
                     : "if its machine still exists, run pgraft leave there";
             out.say(member.map(removed -> "removed " + removed.name() + "; " + server)
                     .orElse(name + " is not a member, so nothing was changed; the members are " + members.names()));
+        }
+    }
+
+    /** A removal has two steps. After the first one, the member can still fence the cluster, but has no name. */
+    private static void remove(int id, Session session) {
+        try {
+            session.rows("SELECT pgraft_remove_node($1::integer)", id);
+        } catch (ToolException e) {
+            throw e.status() == ExitStatus.UNKNOWN
+                    ? e.withHint("Repeat the command with the id instead of the name: pgraft remove " + id)
+                    : e;
+        }
+    }
+
+    private static void finishRemoval(int id, Session session) {
+        try {
+            remove(id, session);
+        } catch (ToolException e) {
+            // The id has never belonged to a member.
+            if (!e.getMessage().endsWith("is not a member")) {
+                throw e;
+            }
         }
     }
 

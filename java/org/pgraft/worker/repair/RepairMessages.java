@@ -15,11 +15,8 @@ import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.recovery.RecoveryService;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
-import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.runtime.Errors;
 
 /**
  * Responds to the messages that repair a cluster without a majority: about generations, recoveries and addresses. They
@@ -38,10 +35,6 @@ public record RepairMessages(
         AddressExchange addresses,
         Consumer<UUID> replaced)
         implements PeerPort.Filter {
-    private static final Failure REMOVED = Errors.wrongState(
-            "this server was removed from the cluster, which still has other members",
-            "Run the command on one of them. If this server has joined again, stop the members that have missed that.");
-
     /** What operators must know while a removed member reports a recovery; otherwise {@link Obstacle#NONE}. */
     public Obstacle secondCluster() {
         return removed.report()
@@ -74,11 +67,7 @@ public record RepairMessages(
                         removed.includes(message.from())
                                 ? Answer.refused("the sender is not a member")
                                 : addresses.answer(message.body()));
-            // After a rejection, the sender would take this node for lost, and continue without it.
-            case SURVIVOR, RECOVER ->
-                removed.includes(message.from())
-                        ? now(new Answer(PeerMessage.Verdict.ANSWERED, Responses.error(REMOVED)))
-                        : Optional.of(recovery.answer(message));
+            case SURVIVOR, RECOVER -> Optional.of(recovery.answer(message));
             case JOIN -> {
                 final JoinProto join = Messages.decode(message.body(), JoinProto.parser(), "join request");
                 Messages.uuid(join.hasRemoved(), join.getRemoved()).ifPresent(replaced);

@@ -161,6 +161,18 @@ final class KnownClusterTest extends RoutesFixture {
     }
 
     @Test
+    void when_the_id_of_a_removed_server_is_used_again_then_the_new_member_can_be_the_primary() {
+        members = "1=a:5432 2=b:5432 3:removed";
+        seeHealthyCluster();
+        start("", cluster.saved(), A, B, C);
+
+        members = "1=a:5432 2=b:5432 3=c:5432";
+        see(C, new ServerView(State.PRIMARY, 3, 200), 1);
+
+        assertEquals(to(C), routes.forWrites(List.of()));
+    }
+
+    @Test
     void when_an_unknown_server_reports_a_recovery_then_the_removals_of_the_old_generation_end() {
         start("", Map.of(), A, C, D);
         members = "1=a:5432 3:removed";

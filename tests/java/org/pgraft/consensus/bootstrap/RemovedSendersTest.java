@@ -95,6 +95,7 @@ final class RemovedSendersTest {
             assertTrue(late.accepts(notice(UUID.randomUUID())));
             assertFalse(late.accepts(notice(REMOVED)));
         }
-        assertTrue(late.accepts(notice(REMOVED)));
+        assertFalse(late.accepts(notice(REMOVED)), "it remembers the answer");
+        assertTrue(late.accepts(notice(UUID.randomUUID())), "silence prevents nothing");
     }
 }
