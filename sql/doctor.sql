@@ -287,7 +287,8 @@ $$),
        AND (wal_status = 'lost' OR to_jsonb(s) ->> 'conflicting' = 'true')
     UNION ALL
     SELECT $1, $1 || ': as a standby, this server copies no replication slots, although some have the option failover',
-           'Set wal_level = logical, hot_standby_feedback = on and sync_replication_slots = on for all servers.'
+           'Set wal_level = logical, remove your own values of hot_standby_feedback and sync_replication_slots, and run'
+           ' pgraft restart --pending.'
      WHERE EXISTS (SELECT FROM pg_replication_slots s WHERE to_jsonb(s) ->> 'failover' = 'true')
        AND 'off' IN (current_setting('sync_replication_slots', true), current_setting('hot_standby_feedback'))
 $$),

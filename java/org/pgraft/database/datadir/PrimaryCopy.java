@@ -32,7 +32,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
                     + " pg_tablespace UNION ALL SELECT 3 * pg_size_bytes(current_setting('wal_segment_size')), ''";
 
     private static final String MAY_CHECKPOINT = "SELECT pg_has_role('pg_checkpoint', 'USAGE')";
-    private static final Pattern PROGRESS = Pattern.compile("\\((\\d+)%\\)");
+    private static final Pattern PROGRESS = Pattern.compile("(\\d+)/\\d+ kB \\((\\d+)%\\)");
 
     /** The lowest rate that pg_basebackup accepts. */
     private static final long RATE_KB_MIN = 32;
@@ -40,7 +40,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
     /** What a server without data needs for its catalog, and again for its WAL. */
     private static final long EMPTY_BYTES = 32 << 20;
 
-    /** A copy has failed after the primary had sent a part of its files. */
+    /** A copy has failed after the primary had sent a part of its files, although the primary still responds. */
     static final class AbortedException extends IOException {
         private static final long serialVersionUID = 1L;
 
@@ -83,23 +83,43 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
         Files.createDirectories(files.walFolders());
         final AtomicBoolean begun = new AtomicBoolean();
         try {
-            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent.andThen(done -> {
-                begun.compareAndSet(false, done > 0);
-            })));
+            SpaceWatch.forRebuild(files).run("the copy", () -> copy(command, percent, begun));
         } catch (IOException e) {
             files.delete(name);
-            throw begun.get() ? new AbortedException(e) : e;
+            throw begun.get() && responds(source) ? new AbortedException(e) : e;
         }
         DurableFile.sync(files.folders());
         DurableFile.sync(files.walFolders());
         return name;
     }
 
-    private static void copy(List<String> command, IntConsumer percent) throws IOException, InterruptedException {
+    private static boolean responds(SourceServer source) throws InterruptedException {
+        try {
+            source.query(VERSION);
+            return true;
+        } catch (IOException lost) {
+            // The caller reports the first error.
+            return false;
+        }
+    }
+
+    /**
+     * Checks that a server works as a primary now.
+     *
+     * @throws IOException if it does not; the message is for operators
+     */
+    void requirePrimary(String primary) throws IOException, InterruptedException {
+        if (SourceServer.of(programs, primary).query("SELECT pg_is_in_recovery()").equals("t")) {
+            throw new IOException("the source is not a primary");
+        }
+    }
+
+    private static void copy(List<String> command, IntConsumer percent, AtomicBoolean begun) throws IOException, InterruptedException {
         Program.of(command).runOrFail(line -> {
             final Matcher progress = PROGRESS.matcher(line);
             if (progress.find()) {
-                percent.accept(Integer.parseInt(progress.group(1)));
+                begun.compareAndSet(false, Long.parseLong(progress.group(1)) > 0);
+                percent.accept(Integer.parseInt(progress.group(2)));
             }
         });
     }

@@ -196,7 +196,9 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         final String hint = !(failure instanceof CopyWal.MissingException)
                 ? ""
                 : options.get().restoreCommand().isEmpty() ? WITHOUT_ARCHIVE : WITH_ARCHIVE;
-        progress = Optional.of(new Condition(ServerState.FAILED, new Obstacle(text, hint)));
+        // Replay continues without the following WAL, and can free the space for it.
+        final boolean replays = what.equals(SUPPLY) && !(failure instanceof CopyWal.MissingException);
+        progress = Optional.of(new Condition(replays ? ServerState.STARTING : ServerState.FAILED, new Obstacle(text, hint)));
         LOG.warn("{}; next attempt in {} s", text, TimeUnit.MILLISECONDS.toSeconds(pause));
     }
 
@@ -280,6 +282,10 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     }
 
     private void copyNow(String primary) throws IOException, InterruptedException {
+        // The state can still name a primary that was lost while this server restarted.
+        if (!files.names(Kind.OLD).isEmpty()) {
+            copy.requirePrimary(primary + CONNECTION);
+        }
         deleteUnneeded();
         final Optional<String> filled = fromBackup(primary);
         final String folder = filled.isPresent()

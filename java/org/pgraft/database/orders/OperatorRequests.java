@@ -429,8 +429,8 @@ public final class OperatorRequests {
                     risk,
                     "Its files are not known to be a part of the primary's history.",
                     "Free disk space on " + name + ", and run pgraft reinit " + name + ", which keeps its files. Or"
-                            + " stop it, move its data directory to another disk, create a new one with initdb, and"
-                            + " start it.");
+                            + " stop it, move its data directory to another disk, and continue with \"The data"
+                            + " directory was deleted\" in docs/how-to/repair-a-server.md.");
         }
         return new Accepted(orders.withDeletion(node), node);
     }

@@ -59,7 +59,8 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
                     SqlState.WRONG_STATE,
                     "server \"" + name + "\" copies no replication slots",
                     "The primary has logical slots with the option failover.",
-                    hint("Set wal_level = logical, hot_standby_feedback = on and sync_replication_slots = on."));
+                    hint("Set wal_level = logical, remove your own values of hot_standby_feedback and"
+                            + " sync_replication_slots, and run pgraft restart --pending."));
         }
         throw new PgraftException(
                 SqlState.NOT_ACCEPTED,

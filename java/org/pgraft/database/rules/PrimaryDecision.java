@@ -490,7 +490,9 @@ public final class PrimaryDecision {
                         winner,
                         cluster.nowMillis(),
                         state.electing().orElseThrow(),
-                        isComplete(winner, state) ? 0 : Promotion.UNKNOWN));
+                        ready.stream().anyMatch(server -> isComplete(server, state) && server.end().equals(winner.end()))
+                                ? 0
+                                : Promotion.UNKNOWN));
     }
 
     /** The best server, unless it lacks too much, or the last primary can still acknowledge commits. */

@@ -15,9 +15,18 @@ import org.pgraft.shared.postgres.WalEnd;
  *     {@link #UNMEASURED} if the leader did not know the last one
  * @param lostCommits number of commits that only the last primary has; {@link #UNKNOWN} until it returns,
  *     {@link #UNCOUNTABLE} if its WAL cannot be read
+ * @param noticed for {@link Reason#OUTDATED}: the end of a primary's WAL after it had learned of this reason; 0 until
+ *     that is recorded
  */
 public record Promotion(
-        long epoch, int node, WalEnd start, long atMillis, Reason reason, long outageMillis, long lostCommits) {
+        long epoch,
+        int node,
+        WalEnd start,
+        long atMillis,
+        Reason reason,
+        long outageMillis,
+        long lostCommits,
+        long noticed) {
     /** The duration or number is not known. */
     public static final long UNKNOWN = -1;
 
@@ -56,6 +65,12 @@ public record Promotion(
         }
     }
 
+    /** The result of an election. */
+    public Promotion(
+            long epoch, int node, WalEnd start, long atMillis, Reason reason, long outageMillis, long lostCommits) {
+        this(epoch, node, start, atMillis, reason, outageMillis, lostCommits, 0);
+    }
+
     /** Whether the server has become the primary, and has admitted clients. */
     public boolean hasServed() {
         return outageMillis != UNKNOWN;
@@ -71,10 +86,14 @@ public record Promotion(
     }
 
     Promotion withOutage(long millis) {
-        return new Promotion(epoch, node, start, atMillis, reason, millis, lostCommits);
+        return new Promotion(epoch, node, start, atMillis, reason, millis, lostCommits, noticed);
     }
 
     Promotion withLostCommits(long commits) {
-        return new Promotion(epoch, node, start, atMillis, reason, outageMillis, commits);
+        return new Promotion(epoch, node, start, atMillis, reason, outageMillis, commits, noticed);
+    }
+
+    Promotion noticedAt(long position) {
+        return new Promotion(epoch, node, start, atMillis, reason, outageMillis, lostCommits, position);
     }
 }

@@ -213,8 +213,9 @@ public record RestartDecision(
                 .filter(node -> order().acceptSlotLoss() || slots(node).replaces(own.slots()))
                 .toList();
         if (withSlots.isEmpty() && !ready.isEmpty()) {
-            return Step.waitFor("a standby with copies of all logical replication slots; to continue without them, run"
-                    + " pgraft restart --accept-slot-loss");
+            return Step.waitFor("a standby with copies of all logical replication slots; see pgraft doctor, start the"
+                    + " subscribers, and run SELECT pg_log_standby_snapshot() on the primary; to lose the slots"
+                    + " instead, run pgraft restart --accept-slot-loss");
         }
         return withSlots.stream()
                 .filter(node -> seen.servers()

@@ -1,40 +1,53 @@
 package org.pgraft.database.rules;
 
+import java.util.List;
 import java.util.Optional;
+import org.pgraft.database.rules.Promotion.Reason;
 
 /**
  * Decides which logical slots a primary must invalidate. After a promotion that can lose commits, a subscriber can ask
  * for a position on the lost branch, and would skip the new commits before it. Nobody knows that position, so all
  * earlier slots end. The rule also holds for later primaries, whose copies can still be valid.
  *
- * <p>Not thread-safe.
+ * <p>The loss of an outdated winner is found later, when the slots have moved on. So all slots are invalid until a
+ * primary has recorded how far its WAL has come. Stateless.
  */
 public final class SlotValidity {
-    /** The version of the state in the last call, and the epoch of its last loss; 0 for none. */
-    private long version;
+    private SlotValidity() {}
 
-    private long lossEpoch;
-    private long firstValid;
-
-    /** Returns the position before which no valid slot of this server begins; 0 if all are valid. */
-    public long firstValid(FailoverState state, ServerReport own) {
-        if (state.version() == version) {
-            return firstValid;
+    /** Returns the position before which no valid slot begins; 0 if all are valid. */
+    public static long firstValid(FailoverState state) {
+        final List<Promotion> losses = losses(state);
+        if (losses.stream().anyMatch(SlotValidity::isUnnoticed)) {
+            return Long.MAX_VALUE;
         }
-        final Optional<Promotion> loss = state.promotions().stream()
+        if (losses.isEmpty()) {
+            return 0;
+        }
+        // A later loss can end the WAL before the position of an earlier one, so only the last counts.
+        final Promotion last = losses.get(losses.size() - 1);
+        return Math.max(last.start().position(), last.noticed()) + 1;
+    }
+
+    /** Returns the change with which the primary ends the time in which all slots are invalid. */
+    public static Optional<FailoverState> notice(FailoverState state, ServerReport own) {
+        if (!own.leads(state.epoch())) {
+            return Optional.empty();
+        }
+        return losses(state).stream()
+                .filter(SlotValidity::isUnnoticed)
+                .findFirst()
+                .map(loss -> state.with(loss.noticedAt(own.end().position())));
+    }
+
+    private static boolean isUnnoticed(Promotion loss) {
+        return loss.reason() == Reason.OUTDATED && loss.noticed() == 0;
+    }
+
+    private static List<Promotion> losses(FailoverState state) {
+        return state.promotions().stream()
                 .filter(promotion -> promotion.epoch() >= state.origin().epoch())
                 .filter(promotion -> promotion.mayLackCommits() || promotion.lostCommits() != 0)
-                .reduce((earlier, later) -> later);
-        final long epoch = loss.map(Promotion::epoch).orElse(0L);
-        if (epoch != lossEpoch) {
-            // The loss of an outdated winner is found later. Meanwhile, the slots have moved on.
-            final boolean late = version != 0 && epoch > lossEpoch && own.leads(state.epoch());
-            firstValid = late
-                    ? own.end().position()
-                    : loss.map(promotion -> promotion.start().position() + 1).orElse(0L);
-        }
-        version = state.version();
-        lossEpoch = epoch;
-        return firstValid;
+                .toList();
     }
 }

@@ -79,7 +79,8 @@ final class StateCodec {
                 .setAtMillis(promotion.atMillis())
                 .setReason(PromotionProto.Reason.valueOf(promotion.reason().name()))
                 .setOutageMillis(promotion.outageMillis())
-                .setLostCommits(promotion.lostCommits());
+                .setLostCommits(promotion.lostCommits())
+                .setNoticed(promotion.noticed());
     }
 
     private static Promotion read(PromotionProto in) {
@@ -90,7 +91,8 @@ final class StateCodec {
                 in.getAtMillis(),
                 Reason.valueOf(in.getReason().name()),
                 in.getOutageMillis(),
-                in.getLostCommits());
+                in.getLostCommits(),
+                in.getNoticed());
     }
 
     private static OrdersProto.Builder write(Orders orders) {

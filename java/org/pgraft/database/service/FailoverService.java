@@ -191,6 +191,7 @@ public final class FailoverService {
                 new ServerDecision(options.rules()),
                 () -> view.mayRestart() || group.isLearner(self.node()),
                 () -> isBehind(self.node()) || replay.isLate(),
+                lags::keptBytes,
                 this::propose,
                 clock);
         restarts = new PlannedRestarts(server, local.config(), group, this::propose);

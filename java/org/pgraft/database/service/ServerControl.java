@@ -4,6 +4,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.cutover.CutoverService;
@@ -47,9 +48,9 @@ final class ServerControl {
     private final ServerDecision decision;
     private final BooleanSupplier mayRestart;
     private final BooleanSupplier isBehind;
+    private final LongSupplier keptBytes;
     private final Consumer<FailoverState> propose;
     private final BootClock clock;
-    private final SlotValidity slots = new SlotValidity();
 
     private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
     private boolean needsRestart;
@@ -58,6 +59,7 @@ final class ServerControl {
      * @param self id of this node
      * @param mayRestart whether the leader's last answer allows this server to restart
      * @param isBehind whether the replay of this server is too far behind for a change of the primary
+     * @param keptBytes how much WAL the primary keeps for a standby; negative for no limit
      * @param propose proposes the next replicated state, unless another proposal is open
      */
     ServerControl(
@@ -70,6 +72,7 @@ final class ServerControl {
             ServerDecision decision,
             BooleanSupplier mayRestart,
             BooleanSupplier isBehind,
+            LongSupplier keptBytes,
             Consumer<FailoverState> propose,
             BootClock clock) {
         this.self = self;
@@ -83,6 +86,7 @@ final class ServerControl {
         this.decision = decision;
         this.mayRestart = mayRestart;
         this.isBehind = isBehind;
+        this.keptBytes = keptBytes;
         this.propose = propose;
         this.clock = clock;
     }
@@ -124,7 +128,8 @@ final class ServerControl {
         }
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
-        server.firstValidSlot(slots.firstValid(state, own));
+        server.firstValidSlot(SlotValidity.firstValid(state));
+        SlotValidity.notice(state, own).ifPresent(propose);
         final boolean lacksWal = server.received() < seen.oldest();
         final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);
         final Desired next = decision.next(current, own, lacksWal && !own.upstream().receiving() && !kept);
@@ -137,7 +142,7 @@ final class ServerControl {
         final Action action = !proceeds
                 ? Action.FENCE
                 : inPlace ? Action.HAND_OVER : frozen ? Action.NONE : action(next, state, current, own, lacksWal);
-        final boolean supplied = proceeds && awaitsStream(next, state, own) && (lacksWal || isBehind.getAsBoolean());
+        final boolean supplied = proceeds && awaitsStream(next, state, own) && (lacksWal || risksWal(own, seen, state));
         rebuild.supplyWal(
                 supplied ? source(current) : "",
                 new Rebuild.WalNeed(current, primaryHost.slot(), own.end().position(), seen.oldest()));
@@ -155,6 +160,13 @@ final class ServerControl {
             reporter.next(next);
             desired = next;
         }
+    }
+
+    /** Whether the primary could soon remove WAL that the server needs. With less lag, it had better stream. */
+    private boolean risksWal(ServerReport own, LeaderView seen, FailoverState state) {
+        final LeaderView.Server primary = seen.servers().get(state.primary());
+        final long kept = keptBytes.getAsLong();
+        return primary != null && kept >= 0 && primary.end() - own.end().position() > kept / 4;
     }
 
     /** Whether the server continues with its present files, and streams when it has replayed its own WAL. */
@@ -217,11 +229,13 @@ final class ServerControl {
     /** The server can have changed since the leader has accepted an order to delete its files. */
     private boolean copy(FailoverState current, ServerReport own) {
         final Optional<WalEnd> end = ReplacedFiles.end(current, own);
-        return current.orders().deletions().contains(self)
-                        && end.isPresent()
-                        && ReplacedFiles.mayDelete(current, end.get())
-                ? rebuild.makeRoom(source(current), end.get(), current)
-                : rebuild.copy(source(current), end, current);
+        if (!current.orders().deletions().contains(self)
+                || end.filter(known -> ReplacedFiles.mayDelete(current, known)).isEmpty()) {
+            return rebuild.copy(source(current), end, current);
+        }
+        // A standby can still receive WAL until its restart.
+        final WalEnd last = current.contains(own) ? new WalEnd(current.epoch(), Long.MAX_VALUE) : end.orElseThrow();
+        return rebuild.makeRoom(source(current), last, current);
     }
 
     /** @param lacksWal whether the primary has removed the WAL that the server needs next */

@@ -30,6 +30,10 @@ final class SiteLags {
         keptBytes = bytes;
     }
 
+    long keptBytes() {
+        return keptBytes;
+    }
+
     /** Learns from the leader's answer how much WAL the servers have. */
     void see(FailoverState state, LeaderView view, long now) {
         if (view.served()) {

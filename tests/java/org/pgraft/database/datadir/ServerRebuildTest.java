@@ -16,6 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.ThreeServers;
 import org.pgraft.harness.Await;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -39,14 +40,14 @@ final class ServerRebuildTest {
                 .setExecutable(true));
     }
 
-    /** Returns a copy whose program fails after this progress. It logs its arguments in the file "calls". */
-    private ServerRebuild failCopyAt(int percent) throws IOException {
+    /** Returns a copy whose program fails after so many kB. It logs its arguments in the file "calls". */
+    private ServerRebuild failCopyAt(int kilobytes) throws IOException {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         install("psql", "case \"$*\" in *pg_tablespace*) echo '1|' ;; *) echo 15 ;; esac");
         install(
                 "pg_basebackup",
-                "echo \"$*\" >> %s/calls; echo '1/2 kB (%d%%)'; echo 'pg_basebackup: error: bad page'; exit 1"
-                        .formatted(programs, percent));
+                "echo \"$*\" >> %s/calls; echo '%d/9000 kB (0%%)'; echo 'pg_basebackup: error: bad page'; exit 1"
+                        .formatted(programs, kilobytes));
         return start(NO_BACKUP);
     }
 
@@ -86,6 +87,24 @@ final class ServerRebuildTest {
         try (ServerRebuild rebuild = failCopyAt(0)) {
             continueCopy(rebuild);
             Await.until("there is a fourth attempt", () -> calls().size() > 3);
+            Await.until("it has ended", rebuild::cancel);
+        }
+    }
+
+    @Test
+    void when_the_primary_is_lost_before_a_copy_then_the_replaced_files_stay() throws Exception {
+        Files.writeString(data.resolve("PG_VERSION"), "15\n");
+        install("psql", "echo 'psql: error: no route to host'; exit 2");
+        final ServerFiles files = new ServerFiles(data);
+        final Path old = Files.createDirectories(files.folder(files.unused(ServerFiles.Kind.OLD, new WalEnd(2, 100))));
+        try (ServerRebuild rebuild = start(NO_BACKUP)) {
+            rebuild.copy("host=n1", Optional.empty(), new ThreeServers().state);
+
+            Await.until(
+                    "the copy has failed",
+                    () -> rebuild.progress().orElseThrow().obstacle().cause().contains("no route"));
+
+            assertTrue(Files.exists(old));
             Await.until("it has ended", rebuild::cancel);
         }
     }

@@ -271,7 +271,7 @@ final class MessagesTest {
     }
 
     private Promotion promotion() {
-        return new Promotion(number(), id(), end(), number(), any(Reason.values()), number(), number());
+        return new Promotion(number(), id(), end(), number(), any(Reason.values()), number(), number(), number());
     }
 
     private ServerReport server() {
