@@ -138,7 +138,7 @@ typedef enum PgraftUserData
 	PGRAFT_USER_DATA_PRESENT = 2
 } PgraftUserData;
 
-/* What it means if replay makes no progress from now on.  Java: org.pgraft.database.rules.Replay.Stall. */
+/* What it means if replay makes no progress from now on.  Java: org.pgraft.database.condition.Replay.Stall. */
 typedef enum PgraftReplayStall
 {
 	PGRAFT_STALL_NONE = 0,	/* no complete record waits, or replay is paused or delayed */

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * and a message of another one has no effect. The member of the earlier generation learns of the later one, whichever
  * of them has called. It records that durably, and restarts its engine.
  *
- * <p>Two clusters can have the same name. So a member believes only a sender that knows its directory. It also
- * ignores {@link RemovedSenders removed senders}.
+ * <p>Two clusters can have the same name. So a member believes only a sender that knows its directory. It also ignores
+ * {@link RemovedSenders removed senders}.
  *
  * <p>Thread-safe. {@link #answer} and {@link #received} block on the disk and on other members.
  */
@@ -114,8 +114,7 @@ public final class GenerationGuard {
             final GenerationProto in = Messages.decode(notice, GenerationProto.parser(), "generation");
             final boolean known = Messages.uuid(in.hasDirectory(), in.getDirectory())
                     .equals(Optional.of(identity.identity().directory()));
-            if (in.getGeneration() > generation
-                    && (!identity.identity().member() || (known && removed.accepts(in)))) {
+            if (in.getGeneration() > generation && (!identity.identity().member() || (known && removed.accepts(in)))) {
                 enter(in.getGeneration());
             }
         } catch (PgraftException e) {

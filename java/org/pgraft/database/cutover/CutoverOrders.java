@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.orders.LeastLoss;
 import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.requirements.Lacks;
@@ -20,7 +21,6 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
-import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
@@ -250,7 +250,8 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                         .map(server -> new Finding(
                                 server.node(),
                                 Finding.Level.WARNING,
-                                "has the WAL up to " + WalEnd.lsn(server.knownEnd().position()) + " on timeline "
+                                "has the WAL up to "
+                                        + WalEnd.lsn(server.knownEnd().position()) + " on timeline "
                                         + server.end().epoch(),
                                 "If the recovery ends earlier, do not restore, and follow the hint of pgraft doctor."));
         return Stream.concat(best, silent).toList();

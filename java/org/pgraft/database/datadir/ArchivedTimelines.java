@@ -169,8 +169,8 @@ public final class ArchivedTimelines implements AutoCloseable {
             final AtomicReference<ArchivedWal> answer = ahead;
             aheadDueNanos = nowNanos + AHEAD_INTERVAL_NANOS;
             EngineThreads.blocking("pgraft-archive-end")
-                    .execute(() -> answer.set(
-                            ArchiveSearch.after(own.knownEnd(), state, true, reader, ArchiveSearch.LIMIT)));
+                    .execute(() ->
+                            answer.set(ArchiveSearch.after(own.knownEnd(), state, true, reader, ArchiveSearch.LIMIT)));
         }
         return ahead.get();
     }

@@ -109,12 +109,15 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
      * @throws IOException if it does not; the message is for operators
      */
     void requirePrimary(String primary) throws IOException, InterruptedException {
-        if (SourceServer.of(programs, primary).query("SELECT pg_is_in_recovery()").equals("t")) {
+        if (SourceServer.of(programs, primary)
+                .query("SELECT pg_is_in_recovery()")
+                .equals("t")) {
             throw new IOException("the source is not a primary");
         }
     }
 
-    private static void copy(List<String> command, IntConsumer percent, AtomicBoolean begun) throws IOException, InterruptedException {
+    private static void copy(List<String> command, IntConsumer percent, AtomicBoolean begun)
+            throws IOException, InterruptedException {
         Program.of(command).runOrFail(line -> {
             final Matcher progress = PROGRESS.matcher(line);
             if (progress.find()) {

@@ -198,7 +198,8 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
                 : options.get().restoreCommand().isEmpty() ? WITHOUT_ARCHIVE : WITH_ARCHIVE;
         // Replay continues without the following WAL, and can free the space for it.
         final boolean replays = what.equals(SUPPLY) && !(failure instanceof CopyWal.MissingException);
-        progress = Optional.of(new Condition(replays ? ServerState.STARTING : ServerState.FAILED, new Obstacle(text, hint)));
+        progress = Optional.of(
+                new Condition(replays ? ServerState.STARTING : ServerState.FAILED, new Obstacle(text, hint)));
         LOG.warn("{}; next attempt in {} s", text, TimeUnit.MILLISECONDS.toSeconds(pause));
     }
 

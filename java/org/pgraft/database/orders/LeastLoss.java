@@ -8,10 +8,10 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.condition.Replay;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
-import org.pgraft.database.rules.Replay;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -49,8 +49,8 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         return candidate()
                 .map(best -> advice(best, order))
                 .or(() -> mostAdvanced()
-                        .map(best -> "If the missing servers are lost for good, " + name(best)
-                                + " has the most WAL. " + way(best)));
+                        .map(best -> "If the missing servers are lost for good, " + name(best) + " has the most WAL. "
+                                + way(best)));
     }
 
     private String advice(ServerReport best, UnaryOperator<String> order) {
@@ -190,7 +190,8 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         return Comparator.comparingLong(this::counted)
                 .thenComparing(this::isElectable)
                 .thenComparing(server -> !state.hasAbandoned(server.knownEnd()))
-                .thenComparing(server -> server.promotable() && server.member().site().mayLead())
+                .thenComparing(
+                        server -> server.promotable() && server.member().site().mayLead())
                 .thenComparing(ServerReport::end)
                 .thenComparing(server -> -server.node());
     }

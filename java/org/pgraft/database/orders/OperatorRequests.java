@@ -10,6 +10,7 @@ import java.util.function.BiFunction;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.ColdStart;
 import org.pgraft.database.rules.Cutover;
@@ -18,7 +19,6 @@ import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.ReplacedFiles;
-import org.pgraft.database.rules.Replay.Stall;
 import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.database.rules.RestartDecision;
 import org.pgraft.database.rules.RollingRestart;
@@ -181,7 +181,8 @@ public final class OperatorRequests {
                         .thenComparing(server -> server.replay().stall() == Stall.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
                         .thenComparing(server -> server.slots()
-                                .hasCopiesOf(cluster.reports().get(state.primary()).slots()))
+                                .hasCopiesOf(
+                                        cluster.reports().get(state.primary()).slots()))
                         .thenComparing(server -> server.member().priority())
                         .thenComparing(ServerReport::end)
                         .thenComparing(server -> -server.node()))
@@ -203,7 +204,8 @@ public final class OperatorRequests {
             return Optional.of(server.member().isWitness() ? "is a witness" : "has pgraft.failover_priority 0");
         }
         if (server.serving().fault() != Fault.NONE) {
-            return Optional.of("does not work: " + server.serving().fault().obstacle().cause());
+            return Optional.of(
+                    "does not work: " + server.serving().fault().obstacle().cause());
         }
         if (server.hangs()) {
             return Optional.of("does not replay its WAL");

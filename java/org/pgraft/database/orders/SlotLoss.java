@@ -24,7 +24,8 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
         final ServerReport primary = cluster.reports().get(state.primary());
         final boolean restarts = !pendingOnly || primary.columns().lines().anyMatch("restart=pending"::equals);
         final boolean replaceable = cluster.reports().values().stream()
-                .anyMatch(server -> server.node() != primary.node() && server.member().priority() > 0);
+                .anyMatch(server ->
+                        server.node() != primary.node() && server.member().priority() > 0);
         if (restarts && replaceable) {
             new SlotLoss(primary, pendingOnly ? "pgraft restart --pending" : "pgraft restart", accepted)
                     .requireCopyable();

@@ -116,7 +116,8 @@ public final class RecoveryService {
                 throw refused(
                         "this server was removed from the cluster, which still has other members",
                         "",
-                        "Run the command on one of them.");
+                        "Run the command on one of them. If this server has joined again, stop the members that have"
+                                + " missed that.");
             }
             return this;
         }
@@ -317,7 +318,8 @@ public final class RecoveryService {
         }
         askedNanos = clock.nanos();
         final SurveyProto in = Messages.decode(survey, SurveyProto.parser(), "question for a survivor");
-        return Responses.ok(survivor(copy().askedBy(sender), in.getArchiveNanos()).encode());
+        return Responses.ok(
+                survivor(copy().askedBy(sender), in.getArchiveNanos()).encode());
     }
 
     private Copy copy() throws PgraftException, IOException {

@@ -481,7 +481,8 @@ public record FailoverState(
 
     /** Whether a log has WAL that a later primary lacked when it admitted clients. */
     public boolean hasAbandoned(WalEnd end) {
-        return !contains(end) && promotions.stream().anyMatch(later -> later.epoch() > end.epoch() && later.hasServed());
+        return !contains(end)
+                && promotions.stream().anyMatch(later -> later.epoch() > end.epoch() && later.hasServed());
     }
 
     /**

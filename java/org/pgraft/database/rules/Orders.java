@@ -55,8 +55,7 @@ public record Orders(
     }
 
     public Orders withSuccessor(int node, boolean mayLose) {
-        return new Orders(
-                mode, node, mayLose, copies, deletions, restart, cutover, sites.withWaived(false), recovery);
+        return new Orders(mode, node, mayLose, copies, deletions, restart, cutover, sites.withWaived(false), recovery);
     }
 
     public Orders withRestart(RollingRestart wanted) {

@@ -490,7 +490,9 @@ public final class PrimaryDecision {
                         winner,
                         cluster.nowMillis(),
                         state.electing().orElseThrow(),
-                        ready.stream().anyMatch(server -> isComplete(server, state) && server.end().equals(winner.end()))
+                        ready.stream()
+                                        .anyMatch(server -> isComplete(server, state)
+                                                && server.end().equals(winner.end()))
                                 ? 0
                                 : Promotion.UNKNOWN));
     }

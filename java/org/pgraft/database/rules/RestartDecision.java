@@ -33,7 +33,7 @@ public record RestartDecision(
         Local local) {
 
     /**
-     * What only the server itself knows; see {@link ServerMaintenance}.
+     * What only the server itself knows; see {@code ServerMaintenance}.
      *
      * @param configVersion the version of the configuration that it has tried last
      * @param reconfigured whether it has received a change since its start

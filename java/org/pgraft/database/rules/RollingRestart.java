@@ -27,7 +27,7 @@ public record RollingRestart(
     /**
      * The primary is ready for the restart of the standbys.
      *
-     * @param wal its epoch, and {@link ServerMaintenance#limitsWal}
+     * @param wal its epoch, and {@code ServerMaintenance#limitsWal}
      */
     public record Prepared(long configVersion, WalEnd wal) {}
 
@@ -42,7 +42,7 @@ public record RollingRestart(
     /**
      * The only server that may restart.
      *
-     * @param start its {@link ServerMaintenance#start} before the restart
+     * @param start its {@code ServerMaintenance#start} before the restart
      */
     public record Turn(int node, long start, Method method) {
         static final Turn NONE = new Turn(0, 0, Method.STANDBY);

@@ -40,7 +40,7 @@ public class Rules {
      * Whether a server that cannot replay its WAL counts as a report: only for a winner that has all WAL which this
      * server can have confirmed. Its complete report could then not change the result.
      *
-     * @param received see {@link Replay}
+     * @param received see {@code Replay}
      */
     public boolean mayCountWithoutReplay(WalEnd winner, WalEnd received) {
         return isAsAdvanced(winner, received);

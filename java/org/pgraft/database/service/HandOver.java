@@ -90,7 +90,9 @@ final class HandOver {
                     .filter(node -> node != cutover.roles().primary())
                     .collect(Collectors.toSet());
         }
-        return state.orders().successor() == 0 ? Set.of() : Set.of(state.orders().successor());
+        return state.orders().successor() == 0
+                ? Set.of()
+                : Set.of(state.orders().successor());
     }
 
     /** What the primary does after the order of a switchover. */

@@ -13,10 +13,10 @@ import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.RestartDecision;
 import org.pgraft.database.rules.RestartDecision.Step;
 import org.pgraft.database.rules.RollingRestart;
-import org.pgraft.database.rules.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.server.PostgresServer;
 import org.pgraft.database.server.PostgresServer.Problem;
+import org.pgraft.database.server.ServerMaintenance;
 
 /**
  * Connects the configuration of the cluster with failover. It takes the steps of this server in a rolling restart. It

@@ -132,7 +132,8 @@ final class ServerControl {
         SlotValidity.notice(state, own).ifPresent(propose);
         final boolean lacksWal = server.received() < seen.oldest();
         final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);
-        final Desired next = decision.next(current, own, lacksWal && !own.upstream().receiving() && !kept);
+        final Desired next =
+                decision.next(current, own, lacksWal && !own.upstream().receiving() && !kept);
         decide(next);
         final boolean proceeds = correct && !awaitsFiles(next, state) && isLossCounted(current, own);
         final boolean stays = own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;

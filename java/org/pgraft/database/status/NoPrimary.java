@@ -206,8 +206,8 @@ public final class NoPrimary {
     private String anotherPrimary() {
         return state.orders().mode() == Orders.Mode.PAUSED
                 ? "To let another server take over, run SELECT pgraft_failover_resume()."
-                : loss.advice(name -> "If it is lost for good, run " + LeastLoss.statement(name)
-                                + " This can lose commits.")
+                : loss.advice(name ->
+                                "If it is lost for good, run " + LeastLoss.statement(name) + " This can lose commits.")
                         .map(advice -> "Failover was disabled, so it may run without pgraft. " + advice)
                         .orElse("");
     }
@@ -255,7 +255,9 @@ public final class NoPrimary {
                             ? Activity.OTHER_DATA.condition().obstacle()
                             : REPLACED;
         }
-        if (server.role() == Role.FAILED || server.hangs() || (!server.condition().isNormal() && !server.promotable())) {
+        if (server.role() == Role.FAILED
+                || server.hangs()
+                || (!server.condition().isNormal() && !server.promotable())) {
             return server.condition().obstacle();
         }
         if (server.promotable() && server.outdated()) {

@@ -152,17 +152,7 @@ public record Identity(
         final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
         all.put(node, known);
         return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                run,
-                member,
-                members,
-                all,
-                removed,
-                generation,
-                version);
+                clusterId, nodeId, directory, predecessor, run, member, members, all, removed, generation, version);
     }
 
     /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */

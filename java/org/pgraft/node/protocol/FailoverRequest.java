@@ -44,8 +44,8 @@ public sealed interface FailoverRequest extends Request {
     }
 
     /**
-     * Records the order of an operator. Body: kind (1), name of the server, 1 if a loss is accepted (1).
-     * Response: 1 if something was changed (1), name of the server, a warning or an empty text.
+     * Records the order of an operator. Body: kind (1), name of the server, 1 if a loss is accepted (1). Response: 1 if
+     * something was changed (1), name of the server, a warning or an empty text.
      *
      * @param server empty for any
      * @param acceptLoss of commits in a failover, and of logical slots in a planned change of the primary

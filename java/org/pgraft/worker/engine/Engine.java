@@ -246,7 +246,9 @@ public final class Engine {
             throw StartFailure.of(e, settings, files.root());
         }
         final long limitNanos = RecoveryRequest.LIMIT.toNanos();
-        new LocalRequests(files.requests(), founder -> recover(founder, host.clock().nanos() + limitNanos))
+        new LocalRequests(
+                        files.requests(),
+                        founder -> recover(founder, host.clock().nanos() + limitNanos))
                 .begin(threads.slow());
         host.wakeWorker().run();
     }

@@ -109,7 +109,8 @@ record RecoveryTarget(Map<String, String> options) {
                         ? new Obstacle(cause + "belongs to another cluster", "To restore it, name it with --backup.")
                         : new Obstacle(
                                 cause + "does not lead to timeline " + route.timeline(),
-                                "To restore it, add --timeline=" + lastAfter(latest, newest.end(), route.history()) + "."));
+                                "To restore it, add --timeline=" + lastAfter(latest, newest.end(), route.history())
+                                        + "."));
     }
 
     /** Chooses the first backup that leads to the target. Those of other clusters come last. */
@@ -147,8 +148,8 @@ record RecoveryTarget(Map<String, String> options) {
         final WalEnd end = newest.facts().end();
         if (!latest.contains(end)) {
             throw Refusal.byOption(
-                    "the newest backup \"" + newest.facts().name() + "\" does not lead to timeline "
-                            + latest.timeline() + ", the latest in the archive",
+                    "the newest backup \"" + newest.facts().name() + "\" does not lead to timeline " + latest.timeline()
+                            + ", the latest in the archive",
                     "To restore this backup, add --timeline=" + lastAfter(newest, end, latest)
                             + ". If the database was restored to an earlier time since, add --timeline="
                             + latest.timeline() + " instead.");

@@ -63,11 +63,13 @@ final class CopyWalTest {
 
     /** Returns the error at the end. The primary has removed five files. */
     private String supply() {
-        return assertThrows(IOException.class, () -> new CopyWal(new ServerFiles(wal.getParent()), root)
-                        .supply(
-                                "host=n2",
-                                "echo %f >> ../requests; cp ../archive/%f %p",
-                                () -> new Rebuild.WalNeed(servers.state, "pgraft_n3", 10, 5 * SIZE)))
+        return assertThrows(
+                        IOException.class,
+                        () -> new CopyWal(new ServerFiles(wal.getParent()), root)
+                                .supply(
+                                        "host=n2",
+                                        "echo %f >> ../requests; cp ../archive/%f %p",
+                                        () -> new Rebuild.WalNeed(servers.state, "pgraft_n3", 10, 5 * SIZE)))
                 .getMessage();
     }
 

@@ -152,7 +152,9 @@ final class FailoverSimulation extends SimulatedCluster {
     /** Whether a primary admits clients. */
     boolean serves() {
         final SimulatedServer primary = servers.get(state.primary());
-        return primary != null && primary.admitted && machine(primary.node).postgres.leasedEpoch() == state.epoch();
+        return primary != null
+                && primary.admitted
+                && machine(primary.node).postgres.leasedEpoch() == state.epoch();
     }
 
     private void repeat(long pauseMax, Runnable action) {

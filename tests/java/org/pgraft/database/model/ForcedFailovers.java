@@ -54,7 +54,8 @@ record ForcedFailovers(Rules rules, PrimaryDecision.Cluster cluster, List<SiteMa
         final List<Long> branch = last.server.wal;
         final List<Long> wal = machine.server.wal;
         int common = 0;
-        while (common < Math.min(branch.size(), wal.size()) && branch.get(common).equals(wal.get(common))) {
+        while (common < Math.min(branch.size(), wal.size())
+                && branch.get(common).equals(wal.get(common))) {
             common++;
         }
         return common;

@@ -81,7 +81,8 @@ final class LeastLossTest {
     private void reportWithoutPriority(boolean mayLead, long position) {
         final SiteReport site = new SiteReport("b", false, mayLead, false, false, true, 0, Map.of());
         servers.reports.put(
-                3, standby(3).priority(0).site(site).promised(2).end(2, position).build());
+                3,
+                standby(3).priority(0).site(site).promised(2).end(2, position).build());
     }
 
     private void answer(ArchivedWal archived) {
@@ -186,12 +187,8 @@ final class LeastLossTest {
                         "n3 has the WAL up to 0/900 on timeline 2",
                         "n1 does not respond, and may have WAL that the archive lacks"),
                 new CutoverOrders(new Rules(), servers.state, servers.cluster(), LeastLossTest::name)
-                        .next(new CutoverOrder("restore", List.of("server=n2")))
-                        .orders()
-                        .cutover()
-                        .findings()
-                        .stream()
-                        .map(finding -> name(finding.node()) + " " + finding.message())
-                        .toList());
+                        .next(new CutoverOrder("restore", List.of("server=n2"))).orders().cutover().findings().stream()
+                                .map(finding -> name(finding.node()) + " " + finding.message())
+                                .toList());
     }
 }

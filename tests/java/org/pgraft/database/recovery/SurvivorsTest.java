@@ -88,7 +88,8 @@ final class SurvivorsTest {
     void when_a_survivor_still_replays_its_wal_then_the_plan_says_that_it_may_have_more() throws Exception {
         Survivors survivors = askedBy(survivor(5, FIVE, 20), survivor(4, FIVE, 10, new WalEnd(2, 10), false, false));
 
-        String rows = StandardCharsets.UTF_8.decode(Row.response(survivors.rows())).toString();
+        String rows =
+                StandardCharsets.UTF_8.decode(Row.response(survivors.rows())).toString();
         assertTrue(rows.contains("may have more WAL than it has replayed"), rows);
     }
 

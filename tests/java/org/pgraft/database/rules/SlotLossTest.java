@@ -136,7 +136,10 @@ final class SlotLossTest extends PrimaryDecisionFixture {
         final Map<Integer, LeaderView.Server> servers = new HashMap<>();
         final Map<Integer, LeaderView.LastingState> states = new HashMap<>();
         reports.forEach((node, server) -> {
-            servers.put(node, new LeaderView.Server(500, true, false, false, 100, server.serving().lacks(), ""));
+            servers.put(
+                    node,
+                    new LeaderView.Server(
+                            500, true, false, false, 100, server.serving().lacks(), ""));
             states.put(node, new LeaderView.LastingState(server.condition().state(), 0, ServerState.UNKNOWN));
         });
         final LeaderView seen =

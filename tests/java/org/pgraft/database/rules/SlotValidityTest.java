@@ -56,7 +56,8 @@ final class SlotValidityTest {
         final long epoch = servers.state.epoch();
         assertEquals(0, firstValid());
 
-        servers.state = servers.state.with(servers.state.promotion(epoch).orElseThrow().asOutdated());
+        servers.state =
+                servers.state.with(servers.state.promotion(epoch).orElseThrow().asOutdated());
         servers.reports.put(3, ReportBuilder.primary(3).end(epoch, 900).build());
         assertEquals(Long.MAX_VALUE, firstValid());
 

@@ -68,9 +68,8 @@ final class OtherCopiesTest extends SitesFixture {
     }
 
     private void copyFiles(TestNode node, String hint) throws Exception {
-        Matcher files = find(
-                "on " + node.name() + ", copy the files (\\w+) to (\\w+) .*from the archive to its pg_wal",
-                hint);
+        Matcher files =
+                find("on " + node.name() + ", copy the files (\\w+) to (\\w+) .*from the archive to its pg_wal", hint);
         node.stop("fast");
         node.host()
                 .run(
@@ -232,7 +231,8 @@ final class OtherCopiesTest extends SitesFixture {
         pgraft(fresh, "config", "set", "restore_command=cp " + archive + "/%f %p");
         String refusal = Machines.run(fresh, "restore", "--latest", "--backup=" + backups, "--yes")
                 .text();
-        String option = find("To restore this backup, add (--timeline=\\d+)", refusal).group(1);
+        String option =
+                find("To restore this backup, add (--timeline=\\d+)", refusal).group(1);
         pgraft(fresh, "restore", "--latest", option, "--backup=" + backups, "--yes");
         assertEquals(10, fresh.number("SELECT sum(id) FROM orders"));
     }

@@ -66,7 +66,9 @@ final class HangingReplayTest extends ClusterTest {
             session.run(CREATE_TABLE);
 
             standbys.forEach(cluster::resume);
-            Await.until(successor + " is the primary", () -> cluster.primary().name().equals(successor));
+            Await.until(
+                    successor + " is the primary",
+                    () -> cluster.primary().name().equals(successor));
         }
     }
 

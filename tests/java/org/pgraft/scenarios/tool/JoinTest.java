@@ -112,9 +112,13 @@ final class JoinTest extends MachinesFixture {
         // Only the peer port stays open, as that of an engine that gets no CPU time.
         Await.until("the ports are tested", () -> configuration(n2).contains(".credentials/"));
         String port = Integer.toString(n2.host().raftPort());
-        n1.host().firewall("-A", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP").orFail("iptables");
+        n1.host()
+                .firewall("-A", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP")
+                .orFail("iptables");
         Await.until("the leader gives up", () -> n1.log().contains("could not connect to node"));
-        n1.host().firewall("-D", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP").orFail("iptables");
+        n1.host()
+                .firewall("-D", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP")
+                .orFail("iptables");
 
         assertContains(joining.get().orFail("join").text(), "n2 is a witness");
     }

@@ -88,7 +88,8 @@ final class RecoveryTargetTest {
     private List<String> followHint() throws Exception {
         final String hint = assertThrows(Refusal.class, () -> restore(Map.of())).hint();
         final List<String> results = new ArrayList<>();
-        for (MatchResult option : Pattern.compile("--timeline=(\\d+)").matcher(hint).results().toList()) {
+        for (MatchResult option :
+                Pattern.compile("--timeline=(\\d+)").matcher(hint).results().toList()) {
             results.add(restore(Map.of("timeline", option.group(1))));
         }
         return results;

@@ -1,4 +1,4 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.server;
 
 /**
  * Reloads and planned restarts of the PostgreSQL server of this node.

@@ -1,6 +1,5 @@
-package org.pgraft.database.rules;
+package org.pgraft.database.condition;
 
-import org.pgraft.database.condition.Obstacle;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

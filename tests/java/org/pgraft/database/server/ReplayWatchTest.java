@@ -1,4 +1,4 @@
-package org.pgraft.database.service;
+package org.pgraft.database.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,7 +7,7 @@ import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.rules.Replay.Stall;
+import org.pgraft.database.condition.Replay.Stall;
 
 /** A standby has flushed its WAL up to position 900. */
 final class ReplayWatchTest {

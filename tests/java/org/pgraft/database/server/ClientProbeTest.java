@@ -1,4 +1,4 @@
-package org.pgraft.database.service;
+package org.pgraft.database.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;

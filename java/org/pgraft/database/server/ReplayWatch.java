@@ -1,8 +1,8 @@
-package org.pgraft.database.service;
+package org.pgraft.database.server;
 
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.rules.Replay;
-import org.pgraft.database.rules.Replay.Stall;
+import org.pgraft.database.condition.Replay;
+import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -10,9 +10,9 @@ import org.pgraft.shared.postgres.WalEnd;
  * Finds out that the replay of this standby makes no progress. Such a server still receives and confirms WAL, so
  * nothing else shows that it cannot take over.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of {@code FailoverService}.
  */
-final class ReplayWatch {
+public final class ReplayWatch {
     private static final long STALL_NANOS = TimeUnit.SECONDS.toNanos(Replay.STALL_SECONDS);
     private static final long LATE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -35,7 +35,7 @@ final class ReplayWatch {
      *
      * @param present the answer if replay is stalled at all; {@link Stall#NONE} if it has nothing to do
      */
-    Stall check(ServerReport own, Stall present, long nowNanos) {
+    public Stall check(ServerReport own, Stall present, long nowNanos) {
         if (own.end().position() >= awaited) {
             awaited = own.flushed().position();
             awaitedNanos = nowNanos;
@@ -55,7 +55,7 @@ final class ReplayWatch {
     }
 
     /** Whether a record has waited for more than a second, also if replay is paused, or makes slow progress. */
-    boolean isLate() {
+    public boolean isLate() {
         return late;
     }
 }

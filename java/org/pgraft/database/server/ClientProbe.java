@@ -1,4 +1,4 @@
-package org.pgraft.database.service;
+package org.pgraft.database.server;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
@@ -16,9 +16,9 @@ import org.slf4j.LoggerFactory;
  * <p>On an overloaded machine, everything takes longer, and another server would not help. So only the time counts in
  * which this thread could run as planned. For the same reason, a {@link BusyDisk} gets much more time.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of {@code FailoverService}.
  */
-final class ClientProbe {
+public final class ClientProbe {
     private static final Logger LOG = LoggerFactory.getLogger(ClientProbe.class);
 
     /** The pause between two attempts, as in {@code probe.c}. */
@@ -38,12 +38,12 @@ final class ClientProbe {
     private Fault fault = Fault.NONE;
 
     /** @param isDiskBusy whether the disk that a step needs is busy */
-    ClientProbe(Predicate<Fault> isDiskBusy) {
+    public ClientProbe(Predicate<Fault> isDiskBusy) {
         this.isDiskBusy = isDiskBusy;
     }
 
     /** Whether the probe should have made progress by now. */
-    boolean isLate() {
+    public boolean isLate() {
         return waitedNanos > PAUSE_NANOS + ROUND_NANOS;
     }
 
@@ -52,7 +52,7 @@ final class ClientProbe {
      *
      * @param plannedMillis the planned time since the last round
      */
-    Fault check(Probe probe, long plannedMillis, long nowNanos) {
+    public Fault check(Probe probe, long plannedMillis, long nowNanos) {
         final long counted =
                 Math.min(nowNanos - lastNanos, Math.max(ROUND_NANOS, TimeUnit.MILLISECONDS.toNanos(plannedMillis)));
         final boolean waits = isLate()
