@@ -1,4 +1,4 @@
-package org.pgraft.database.server;
+package org.pgraft.database.service;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.database.server.ClientProbe;
 import org.pgraft.database.server.PostgresServer.Probe;
 
 /** When a server counts as one that clients cannot use. Times are in milliseconds. */
