@@ -64,6 +64,28 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
         return backups;
     }
 
+    /**
+     * Returns the directories that seem to be backups from between two times, but that {@link #list} leaves out. Call
+     * that method first, because it checks that the place responds.
+     */
+    static List<Path> unusable(Path place, Instant after, Instant until) throws IOException {
+        final List<Path> found = new ArrayList<>();
+        for (Path directory : isComplete(place) ? List.<Path>of() : DurableFile.list(place)) {
+            final boolean backup = Files.isDirectory(directory)
+                    && (!Files.isReadable(directory)
+                            || Stream.of(MANIFEST, "backup_label", "base.tar", "base.tar.gz")
+                                    .map(directory::resolve)
+                                    .anyMatch(Files::exists));
+            if (backup && !isComplete(directory)) {
+                final Instant changed = Files.getLastModifiedTime(directory).toInstant();
+                if (changed.isAfter(after) && !changed.isAfter(until)) {
+                    found.add(directory);
+                }
+            }
+        }
+        return found;
+    }
+
     /** A thread that waits for a lost file server cannot be interrupted. A process can be killed, so it goes first. */
     private static void checkResponse(Path place) throws IOException, InterruptedException {
         try {

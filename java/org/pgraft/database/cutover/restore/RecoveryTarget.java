@@ -55,7 +55,7 @@ record RecoveryTarget(Map<String, String> options) {
         time();
     }
 
-    private Optional<Instant> time() throws Refusal {
+    Optional<Instant> time() throws Refusal {
         try {
             return Optional.ofNullable(options.get("time"))
                     .map(text -> OffsetDateTime.parse(

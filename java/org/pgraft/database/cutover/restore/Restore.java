@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -62,9 +63,12 @@ public final class Restore implements Procedure {
         }
     }
 
+    private static String place(Job job) {
+        return job.cutover().options().getOrDefault("backup", job.settings().baseBackup());
+    }
+
     private static List<Backup> backups(Job job) throws IOException, InterruptedException {
-        final String place =
-                job.cutover().options().getOrDefault("backup", job.settings().baseBackup());
+        final String place = place(job);
         if (place.isEmpty()) {
             throw Refusal.byOption("no base backup is specified", "Use --backup, or set pgraft.base_backup.");
         }
@@ -78,6 +82,14 @@ public final class Restore implements Procedure {
         final RecoveryTarget.Route route = target.route(Backup.usable(job.settings(), all), job.state());
         target.passedOver(all, route).ifPresent(newer -> job.warning(newer.cause(), newer.hint()));
         final Backup.Facts backup = route.backup().facts();
+        if (route.backup() instanceof PlainBackup) {
+            for (Path newer : PlainBackup.unusable(Path.of(place(job)), backup.time(), target.time().orElse(Instant.MAX))) {
+                job.warning(
+                        "the newer backup \"" + newer + "\" is not used, because it is incomplete, incremental, in"
+                                + " the tar format, or not readable",
+                        "To restore it, make a full backup in the plain format from it.");
+            }
+        }
         final boolean comparable = backup.systemId() == job.own().systemId();
         final Locations locations = new Locations(
                 comparable ? Tablespaces.locations(job.settings().pgdata()) : Map.of(),
