@@ -13,6 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;
+import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
@@ -327,7 +328,8 @@ final class CommitTest extends CommitFixture {
     @Tag("core")
     void when_the_primary_hands_over_then_transactions_fail_with_a_retryable_error_until_their_commit_has_begun()
             throws Exception {
-        assertEquals(COMMITTED, handOver(old -> old.text("SELECT pgraft_switchover()")));
+        PausedProcess checkpointer = PausedProcess.switchover(primary);
+        assertEquals(COMMITTED, handOver(old -> checkpointer.resume()));
     }
 
     @Test
@@ -335,12 +337,13 @@ final class CommitTest extends CommitFixture {
         TestNode old = primary;
         String message = "postponing the switchover";
         long postponed = old.logged(message);
+        PausedProcess checkpointer = PausedProcess.switchover(old);
         List<Long> receivers = receivers();
         signalReceivers(receivers, "STOP");
         CompletableFuture<String> commit =
                 result("waiting", "synchronous_commit = on", "INSERT INTO item VALUES ('waiting')");
         awaitWaitingCommits(1);
-        old.text("SELECT pgraft_switchover()");
+        checkpointer.resume();
         Await.until("the log explains it", () -> old.logged(message) > postponed);
         signalReceivers(receivers, "CONT");
         assertEquals(COMMITTED, commit.get());

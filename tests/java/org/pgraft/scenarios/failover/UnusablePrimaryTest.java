@@ -14,6 +14,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
@@ -92,14 +93,9 @@ final class UnusablePrimaryTest extends ClusterTest {
         try (Session session = primary.connect()) {
             session.run("CREATE TABLE item (number int)");
             // A hanging postmaster causes a failover after 5 seconds. So it hangs only when the leadership has moved.
-            String begin = "another server is going to take over as the primary";
-            long before = primary.logged(begin);
-            long checkpointer = session.number("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'");
-            primary.signal(checkpointer, "STOP");
-            session.run("SELECT pgraft_switchover()");
-            Await.until("the switchover waits for its checkpoint", () -> primary.logged(begin) > before);
+            PausedProcess checkpointer = PausedProcess.switchover(primary);
             primary.signal(postmaster, "STOP");
-            primary.signal(checkpointer, "CONT");
+            checkpointer.resume();
             Await.value("the server hands over", () -> failure(session, insert), "40001"::equals);
             // another server would take over because of the postmaster
             session.run("SELECT pgraft_failover_pause()");

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
@@ -31,12 +32,12 @@ final class HangingReplayTest extends ClusterTest {
         TestNode first = cluster.standbys().get(0);
         TestNode second = cluster.standbys().get(1);
         second.rows("SELECT pg_wal_replay_pause()");
-        stopReplay(first);
+        PausedProcess.startup(first);
         primary.rows(CREATE_TABLE);
         awaitReports(primary, first.name());
 
         second.rows("SELECT pg_wal_replay_resume()");
-        stopReplay(second);
+        PausedProcess.startup(second);
         primary.rows("INSERT INTO item VALUES (0)");
         awaitReports(primary, first.name() + " " + second.name());
 
@@ -59,7 +60,7 @@ final class HangingReplayTest extends ClusterTest {
         List<TestNode> standbys = cluster.standbys();
         try (Session session = primary.connect()) {
             for (TestNode standby : standbys) {
-                stopReplay(standby);
+                PausedProcess.startup(standby);
             }
             String successor = session.text("SELECT pgraft_switchover()");
             awaitReports(primary, standbys.get(0).name() + " " + standbys.get(1).name());
@@ -78,19 +79,13 @@ final class HangingReplayTest extends ClusterTest {
         TestNode primary = cluster.primary();
         List<TestNode> standbys = cluster.standbys();
         long epoch = cluster.epoch();
-        String begun = "another server is going to take over as the primary";
-        long earlier = primary.logged(begun);
         primary.rows(CREATE_TABLE);
-        primary.rows("CHECKPOINT");
-        // The switchover waits for its checkpoint.
-        long checkpointer = stopWhileWaiting(primary, "checkpointer", "CheckpointerMain");
-        primary.rows("SELECT pgraft_switchover()");
-        Await.until("the successor was checked", () -> primary.logged(begun) > earlier);
+        PausedProcess checkpointer = PausedProcess.switchover(primary);
 
         for (TestNode standby : standbys) {
-            stopReplay(standby);
+            PausedProcess.startup(standby);
         }
-        primary.signal(checkpointer, "CONT");
+        checkpointer.resume();
 
         Await.until("there is a new primary", () -> cluster.epoch() > epoch);
         assertEquals(primary, cluster.primary());
@@ -104,7 +99,7 @@ final class HangingReplayTest extends ClusterTest {
         TestNode primary = cluster.primary();
         TestNode hanging = cluster.standbys().get(0);
         TestNode working = cluster.standbys().get(1);
-        stopReplay(hanging);
+        PausedProcess.startup(hanging);
         primary.rows(CREATE_TABLE);
         Await.until(working + " has the rows", () -> working.number("SELECT count(*) FROM item") == 1000);
 
@@ -112,26 +107,6 @@ final class HangingReplayTest extends ClusterTest {
 
         assertEquals(working, cluster.primary());
         assertFalse(working.truth("SELECT pg_is_in_recovery()"));
-    }
-
-    private static void stopReplay(TestNode standby) throws InterruptedException {
-        stopWhileWaiting(standby, "startup", "RecoveryWalStream");
-    }
-
-    /** A process that waits holds no lock. Returns its id. */
-    private static long stopWhileWaiting(TestNode node, String type, String event) throws InterruptedException {
-        return Await.value(
-                "the " + type + " process of " + node + " waits",
-                () -> {
-                    long pid = node.number("SELECT pid FROM pg_stat_activity WHERE backend_type = ?", type);
-                    node.signal(pid, "STOP");
-                    if (event.equals(node.text("SELECT wait_event FROM pg_stat_activity WHERE pid = ?", pid))) {
-                        return pid;
-                    }
-                    node.signal(pid, "CONT");
-                    return null;
-                },
-                pid -> true);
     }
 
     /** Waits until the doctor reports the replay of exactly these members. */
