@@ -83,7 +83,8 @@ public final class Restore implements Procedure {
         target.passedOver(all, route).ifPresent(newer -> job.warning(newer.cause(), newer.hint()));
         final Backup.Facts backup = route.backup().facts();
         if (route.backup() instanceof PlainBackup) {
-            for (Path newer : PlainBackup.unusable(Path.of(place(job)), backup.time(), target.time().orElse(Instant.MAX))) {
+            for (Path newer : PlainBackup.unusable(
+                    Path.of(place(job)), backup.time(), target.time().orElse(Instant.MAX))) {
                 job.warning(
                         "the newer backup \"" + newer + "\" is not used, because it is incomplete, incremental, in"
                                 + " the tar format, or not readable",

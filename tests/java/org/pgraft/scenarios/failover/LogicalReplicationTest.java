@@ -231,7 +231,8 @@ final class LogicalReplicationTest extends ClusterTest {
         Tool tool = Tool.through(cluster.nodes());
         TestNode old = cluster.primary();
         assertRefused(tool, "copies no replication slots", "switchover");
-        assertContains(tool.run("doctor").text(), "copies no replication slots", "your own values of hot_standby_feedback");
+        assertContains(
+                tool.run("doctor").text(), "copies no replication slots", "your own values of hot_standby_feedback");
 
         // The copy is not ready while the slot is older than the standby's data.
         subscriber.rows("ALTER SUBSCRIPTION orders DISABLE");

@@ -28,11 +28,14 @@ import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.StalledClient;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
+import org.pgraft.scenarios.Step;
 
 /** Clients that stop reading, and commits that wait for other sessions, prevent no failover and no switchover. */
 final class StalledClientTest extends ClusterTest {
     /** PostgreSQL accepts no signal to end a session while it sends an error. */
     private static final String LONG_ERROR = "DO $$ BEGIN RAISE EXCEPTION '%', repeat('x', 8000000); END $$";
+
+    private static final String COMMITTED = "committed";
 
     @RegisterExtension
     static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
@@ -314,12 +317,18 @@ final class StalledClientTest extends ClusterTest {
         holder.run("SELECT * FROM pg_partition_tree(?::oid)", session.number("SELECT 'whole'::regclass::oid"));
     }
 
-    /** Runs a statement that fails after it has waited for this event. The result is the SQLSTATE. */
+    /** Starts a statement and returns when it waits for this event. The result is its SQLSTATE, or "committed". */
     private static FutureTask<String> failure(TestNode node, Session session, String statement, String event)
             throws Exception {
         long pid = session.number("SELECT pg_backend_pid()");
-        FutureTask<String> task =
-                new FutureTask<>(() -> session.failure(statement).getSQLState());
+        FutureTask<String> task = new FutureTask<>(() -> {
+            try {
+                session.run(statement);
+                return COMMITTED;
+            } catch (SQLException e) {
+                return e.getSQLState();
+            }
+        });
         new Thread(task, "commit").start();
         Await.until(
                 "the commit waits",
@@ -366,9 +375,22 @@ final class StalledClientTest extends ClusterTest {
 
     @Test
     @Tag("long")
-    void when_a_role_blocks_the_replay_for_which_its_commit_waits_then_a_switchover_ends_it(FailoverCluster cluster)
-            throws Exception {
+    void when_a_role_blocks_the_replay_for_which_its_commit_waits_then_a_switchover_ends_the_block(
+            FailoverCluster cluster) throws Exception {
         TestNode old = prepare(cluster);
+        assertEquals(COMMITTED, blockCommit(cluster, old, () -> assertSwitchover(cluster, old)));
+    }
+
+    @Test
+    @Tag("long")
+    void when_a_role_blocks_the_replay_for_which_its_commit_waits_then_a_shutdown_ends_its_session(
+            FailoverCluster cluster) throws Exception {
+        TestNode old = prepare(cluster);
+        assertEquals("08006", blockCommit(cluster, old, () -> cluster.stop(old, "fast")));
+    }
+
+    /** Returns the result of a commit that waits for replay while the primary hands over. */
+    private static String blockCommit(FailoverCluster cluster, TestNode old, Step handOver) throws Exception {
         List<TestNode> standbys = cluster.standbys();
         try (Session first = standbys.get(0).connect("app");
                 Session second = standbys.get(1).connect("app");
@@ -377,8 +399,8 @@ final class StalledClientTest extends ClusterTest {
             second.run("BEGIN; LOCK item IN ACCESS SHARE MODE");
             session.run("SET synchronous_commit = remote_apply");
             FutureTask<String> commit = failure(old, session, "TRUNCATE item", "SyncRep");
-            assertSwitchover(cluster, old);
-            assertEquals("08006", commit.get());
+            handOver.run();
+            return commit.get();
         }
     }
 
