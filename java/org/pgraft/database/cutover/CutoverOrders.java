@@ -235,7 +235,7 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                 .orElse(WalEnd.EMPTY)));
     }
 
-    /** Without a primary, nobody archives the last WAL, so members can have commits that the archive lacks. */
+    /** Without a primary, the last WAL is not archived, so members can have commits that the archive lacks. */
     private List<Finding> otherCopies() {
         if (hasPrimary()) {
             return List.of();

@@ -194,7 +194,7 @@ public final class ArchiveSearch {
                 .orElse(0);
     }
 
-    /** The lost members can have continued there. But so can a copy of the database that somebody has restored. */
+    /** This timeline can belong to the lost members, or to a restored copy of the database. */
     private ArchivedWal describe(History other) throws IOException, InterruptedException {
         return has(other, begin(other) / segmentBytes)
                 ? new ArchivedWal(Kind.OTHER_BRANCH, other.timeline(), "", "")

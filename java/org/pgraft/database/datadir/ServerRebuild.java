@@ -276,7 +276,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         try {
             wal.supply(primary + CONNECTION, command, () -> need);
         } catch (CopyWal.MissingException e) {
-            // The server can have been down. But if the second copy has the same fate, so would all others.
+            // The server can have been down. But if the second copy also lacks WAL, so would all others.
             hopeless = command.isEmpty() && copies == 1;
             throw e;
         }

@@ -28,7 +28,7 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
         FILES,
         /** It has later WAL after a gap, or on a timeline that the server has passed. Only a backup leads there. */
         DETACHED,
-        /** It has a timeline that leaves the WAL of the server earlier. Nobody knows whether the cluster used it. */
+        /** It has a timeline that leaves the WAL of the server earlier. It is unknown if the cluster used it. */
         OTHER_BRANCH
     }
 

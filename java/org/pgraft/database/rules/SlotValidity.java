@@ -6,8 +6,8 @@ import org.pgraft.database.rules.Promotion.Reason;
 
 /**
  * Decides which logical slots a primary must invalidate. After a promotion that can lose commits, a subscriber can ask
- * for a position on the lost branch, and would skip the new commits before it. Nobody knows that position, so all
- * earlier slots end. The rule also holds for later primaries, whose copies can still be valid.
+ * for a position on the lost branch, and would skip the new commits before it. That position is unknown, so all earlier
+ * slots end. The rule also holds for later primaries, whose copies can still be valid.
  *
  * <p>The loss of an outdated winner is found later, when the slots have moved on. So all slots are invalid until a
  * primary has recorded how far its WAL has come. Stateless.

@@ -9,7 +9,7 @@ import org.pgraft.database.server.PostgresServer;
 /**
  * Lets the standbys that are needed after a planned stop of the primary show that their replay works. The primary
  * writes a record, and waits until they have replayed it. Without a new record, a standby of an idle primary would look
- * current although it hangs. If somebody stops the primary, the check passes, because that cannot be refused.
+ * current although it hangs. In a shutdown of the primary, the check passes, because that cannot be refused.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */

@@ -72,7 +72,7 @@ public final class RecoverCommand implements Action {
         }
     }
 
-    /** A standby keeps the locks of its lost primary until it is promoted. After a restart, it may admit nobody. */
+    /** A standby keeps the locks of its lost primary until it is promoted. After a restart, it can refuse logins. */
     private ToolException explained(ToolException error) {
         if (error.isTemporary() && target.isWitness()) {
             return error.withHint("Run this command on a survivor that is not a witness.");
