@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -58,9 +57,7 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver {
 
     @Override
     public Answer hello(int from, PresentedDirectory shown, boolean participates) {
-        final Map<Integer, String> members = identity.identity().member() ? joinVerifier.remembered() : Map.of();
-        final Set<Integer> ids = members.keySet();
-        return handshakeServer.answer(from, shown, participates, ids, Optional.empty());
+        return handshakeServer.answerWithoutLog(from, shown, participates);
     }
 
     @Override

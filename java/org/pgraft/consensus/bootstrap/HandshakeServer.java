@@ -56,6 +56,16 @@ public final class HandshakeServer {
         }
     }
 
+    /**
+     * Responds from the identity, before the log is open or after it was closed. A removed node does so, too: the last
+     * member can have stopped before it recorded the removal, and then needs this response to start.
+     */
+    public Answer answerWithoutLog(int from, PresentedDirectory shown, boolean participates) {
+        final Set<Integer> members =
+                identity.identity().member() ? joinVerifier.remembered().keySet() : Set.of();
+        return answer(from, shown, participates, members, Optional.empty());
+    }
+
     private Handshake handshake(boolean member, boolean listed, Optional<KnownDirectory> known) {
         return new Handshake(
                 self, member, listed, known, Optional.of(identity.identity().directory()));

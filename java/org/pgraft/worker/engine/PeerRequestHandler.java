@@ -111,7 +111,9 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
         if (participates) {
             knownPeers.starting(from);
         }
-
+        if (!raft.isOpen()) {
+            return handshakeServer.answerWithoutLog(from, shown, participates);
+        }
         return handshakeServer.answer(
                 from,
                 shown,

@@ -299,6 +299,30 @@ final class InterruptedInitTest extends EngineFixture {
         }
     }
 
+    @Test
+    void when_the_last_member_stops_before_it_records_a_removal_then_the_removed_one_confirms_its_next_start()
+            throws Exception {
+        final int[] ports = TestEngine.freePorts(2);
+        final Path root = directory("unrecorded");
+        final TestEngine first = withoutCluster(root, 1, ports[0], SHORT_ELECTION);
+        final TestEngine removed = withoutCluster(root, 2, ports[1], SHORT_ELECTION);
+        start(first);
+        start(removed);
+        first.init();
+        repeat(() -> first.addNode(2, ports[1]));
+        assertWorks(List.of(first, removed));
+        final Path identity = root.resolve("pgdata1.pgraft/identity");
+        final byte[] withBoth = Files.readAllBytes(identity);
+        repeat(() -> first.removeNode(2));
+        TestEngine.await("a closed log", () -> removed.engine().status().members().isEmpty());
+        stop(List.of(first));
+
+        Files.write(identity, withBoth);
+        restart(first);
+
+        assertWorks(List.of(first));
+    }
+
     /**
      * Starts a node for a call, lets it crash after some steps, and restarts it. Meanwhile a leader that needed this
      * node has lost its leadership.
