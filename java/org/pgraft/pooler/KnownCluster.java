@@ -34,6 +34,9 @@ final class KnownCluster {
 
     private long generation;
 
+    /** The node that first reported this generation. */
+    private int source;
+
     /** The site of the pooler; empty until it is known. */
     private String site;
 
@@ -53,6 +56,7 @@ final class KnownCluster {
         this.site = site.isEmpty() ? saved.getOrDefault("site", "") : site;
         name = saved.getOrDefault("cluster", "");
         generation = Long.parseLong(saved.getOrDefault("generation", "0"));
+        source = Integer.parseInt(saved.getOrDefault("source", "0"));
         words(saved.get("members"))
                 .forEach(word -> Membership.parse(word)
                         .forEach((node, address) -> address.ifPresent(found -> learned.put(found, node))));
@@ -71,6 +75,8 @@ final class KnownCluster {
                 name,
                 "generation",
                 Long.toString(generation),
+                "source",
+                Integer.toString(source),
                 "site",
                 site,
                 "members",
@@ -108,15 +114,18 @@ final class KnownCluster {
         return Optional.empty();
     }
 
-    /** Records an answer. Returns whether it begins a later generation, so that all other answers are outdated. */
-    boolean see(Address address, Membership server) {
-        if (objection(server).isPresent()) {
+    /** Records an answer. Returns whether it changes the generation, so that all other answers are outdated. */
+    boolean see(Address address, Membership server, boolean isPrimary) {
+        if (objection(server).isPresent() && !(isPrimary && hasRemovedSource(server))) {
             distrusted.add(address);
             answers.remove(address);
             return false;
         }
-        final boolean recovered = !name.isEmpty() && server.generation() > generation;
-        if (recovered) {
+        final boolean changed = !name.isEmpty() && server.generation() != generation;
+        if (changed || name.isEmpty()) {
+            source = server.node();
+        }
+        if (changed) {
             distrusted.addAll(addresses());
             answers.clear();
             removed = Set.of();
@@ -125,7 +134,14 @@ final class KnownCluster {
         generation = server.generation();
         distrusted.remove(address);
         answers.put(address, server);
-        return recovered;
+        return changed;
+    }
+
+    /** The agent can have missed a removal, and so have believed the recovery of a removed node. */
+    private boolean hasRemovedSource(Membership primary) {
+        return name.equals(primary.cluster())
+                && primary.generation() < generation
+                && primary.removed().contains(source);
     }
 
     /** Adds the addresses that a server has reported. Its list can be outdated, so nothing is removed. */

@@ -67,7 +67,7 @@ final class Routes {
         if (!views.containsKey(server)) {
             return;
         }
-        if (membership.isPresent() && cluster.see(server, membership.get())) {
+        if (membership.isPresent() && cluster.see(server, membership.get(), answer.state() == State.PRIMARY)) {
             forgetGeneration();
         }
         if (answer.hasAnswered()) {
@@ -85,9 +85,12 @@ final class Routes {
         chooseContacts();
     }
 
-    /** The timelines and positions of different generations cannot be compared. */
+    /**
+     * The timelines and positions of different generations cannot be compared. The first answer of the current server
+     * is still awaited, because it can show that the recovery is that of a removed node.
+     */
     private void forgetGeneration() {
-        views.replaceAll((server, view) -> UNUSABLE);
+        views.replaceAll((server, view) -> view.state() == State.NOT_ASKED ? view : UNUSABLE);
         positions.clear();
         lastPrimary = null;
         closed = null;

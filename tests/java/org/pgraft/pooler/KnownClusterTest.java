@@ -161,6 +161,51 @@ final class KnownClusterTest extends RoutesFixture {
     }
 
     @Test
+    void when_the_agent_was_down_during_a_removal_then_the_recovery_of_that_server_gets_no_writes() {
+        seeHealthyCluster();
+        start("", cluster.saved(), A, B, C);
+
+        seeRecoveryOf(C);
+        assertEquals(UNCHANGED, routes.forWrites(List.of(A)));
+        seeProductionWithout(3, A, PRIMARY);
+        assertEquals(to(A), routes.forWrites(List.of(A)));
+        seeRecoveryOf(C);
+        assertEquals(to(A), routes.forWrites(List.of(A)));
+    }
+
+    @Test
+    void when_the_agent_has_followed_a_recovery_then_only_a_primary_that_has_removed_its_source_brings_it_back() {
+        seeHealthyCluster();
+        seeRecoveryOf(C);
+        start("", cluster.saved(), A, B, C);
+        seeRecoveryOf(C);
+
+        seeProductionWithout(3, B, new ServerView(State.STANDBY, 2, 100));
+        seeProductionWithout(2, A, PRIMARY);
+        assertEquals(to(C), routes.forWrites(List.of(C)));
+
+        seeProductionWithout(3, A, PRIMARY);
+        assertEquals(to(A), routes.forWrites(List.of(C)));
+
+        // A server that was not removed still counts.
+        seeRecoveryOf(B);
+        seeProductionWithout(3, A, PRIMARY);
+        assertEquals(to(B), routes.forWrites(List.of(A)));
+    }
+
+    private void seeRecoveryOf(Address server) {
+        generation = 7;
+        members = "1= 2=b:5432 3=c:5432";
+        see(server, new ServerView(State.PRIMARY, 22, 100), 1);
+    }
+
+    private void seeProductionWithout(int removed, Address server, ServerView view) {
+        generation = 0;
+        members = "1=a:5432 2=b:5432 3=c:5432".replaceFirst(removed + "=\\S+", removed + ":removed");
+        see(server, view, 1);
+    }
+
+    @Test
     void when_the_id_of_a_removed_server_is_used_again_then_the_new_member_can_be_the_primary() {
         members = "1=a:5432 2=b:5432 3:removed";
         seeHealthyCluster();
