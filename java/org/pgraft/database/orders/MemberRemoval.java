@@ -1,6 +1,7 @@
 package org.pgraft.database.orders;
 
 import java.util.List;
+import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.database.rules.FailoverState;
@@ -24,9 +25,9 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
     /**
      * Checks a removal.
      *
-     * @param force whether a primary that responds may be removed, or any member before the first primary
-     * @throws PgraftException if the member is such a primary, is needed for a rollback, or may have the only copy of a
-     *     commit
+     * @param force whether a primary that responds may be removed, any member before the first primary, or a silent
+     *     member of another site while other members are silent
+     * @throws PgraftException if it is such a member, is needed for a rollback, or may have the only copy of a commit
      */
     public void check(int node, boolean force) throws PgraftException {
         final String server = "server \"" + names.apply(node) + "\"";
@@ -54,6 +55,36 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                     "After its removal, the cluster could not get them back.",
                     remedy(node));
         }
+        if (!force && isSilent(node) && mayTakeOver(node)) {
+            checkOthersListen(server);
+        }
+    }
+
+    /**
+     * A member that misses the removal would believe a recovery of the removed one, and pass it on. The members of
+     * sites that may take over are not required, because they would prevent each other's removal.
+     */
+    private void checkOthersListen(String server) throws PgraftException {
+        final Optional<String> silent = cluster.members().stream()
+                .filter(other -> isSilent(other) && !mayTakeOver(other))
+                .sorted()
+                .findFirst()
+                .map(names::apply);
+        if (silent.isPresent()) {
+            throw new PgraftException(
+                    SqlState.WRONG_STATE,
+                    "server \"" + silent.get() + "\" does not respond, and would miss the removal of " + server,
+                    "It could later follow a recovery of the removed server, and then fence this cluster.",
+                    "Start " + silent.get() + ", or remove it first.");
+        }
+    }
+
+    private boolean isSilent(int node) {
+        return cluster.members().contains(node) && !cluster.reports().containsKey(node);
+    }
+
+    private boolean mayTakeOver(int node) {
+        return state.orders().sites().mayTakeOver(node, state.activeSite());
     }
 
     /** Fails if the data of a member is needed for the rollback of an upgrade. */

@@ -320,6 +320,23 @@ final class OperatorRequestsTest {
         remove(3, false);
     }
 
+    @Test
+    void when_a_silent_member_of_another_site_is_removed_then_no_member_of_this_site_may_miss_it() throws Exception {
+        state = state.withOrders(state.orders().with(new Sites(Map.of(1, "a", 2, "a", 3, "b"), Set.of(), "", false)));
+        reports.remove(2);
+        remove(3, false);
+
+        reports.remove(3);
+        final Failure refused =
+                assertThrows(PgraftException.class, () -> remove(3, false)).failure();
+        assertEquals("Start n2, or remove it first.", refused.hint());
+        remove(2, false);
+        remove(3, true);
+
+        standby(2, 500 * MB, 100);
+        remove(3, false);
+    }
+
     private void assertLastCopy(int node, String hint) {
         final Failure refused =
                 assertThrows(PgraftException.class, () -> remove(node, true)).failure();

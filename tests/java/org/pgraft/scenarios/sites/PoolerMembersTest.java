@@ -165,6 +165,37 @@ final class PoolerMembersTest extends SitesFixture {
         awaitWrite(n1);
     }
 
+    @Test
+    void when_a_member_and_the_pooler_are_down_at_the_start_of_a_drill_then_production_keeps_its_rows_and_clients()
+            throws Exception {
+        form(3, 1);
+        TestNode n3 = a.get(2);
+        TestNode n4 = b.get(0);
+        pooler = TestPooler.started(machines.database());
+        awaitServer(pooler::connect, n1);
+        pooler.close();
+        n3.stop("fast");
+        disconnectSites();
+        awaitState(n1, n3, "unreachable");
+        awaitState(n1, n4, "unreachable");
+
+        assertRefused("Start n3, or remove it first.", n1, "remove", "n4", "--yes");
+        n3.startServer();
+        awaitState(n1, n3, "streaming");
+        pgraft(n1, "remove", "n4", "--yes");
+        n1.rows("INSERT INTO orders VALUES (2)");
+        awaitNoLeader(n4);
+        pgraft(n4, "recover", "--yes");
+
+        machines.cluster().heal();
+        awaitTwoClusters(true);
+        pooler.launch();
+        pooler.await("n4 is ignored", () -> pooler.logged("ignored, because it was removed") > 0);
+        awaitServer(pooler::connect, n1);
+        awaitWrite(n1);
+        awaitRows(a, 2);
+    }
+
     private void awaitTwoClusters(boolean reported) throws InterruptedException {
         Await.value(
                 "doctor reports two clusters: " + reported,
