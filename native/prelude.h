@@ -54,7 +54,7 @@
 
 /* What a process waits for now, and the class of this event, such as PG_WAIT_LOCK. */
 #define PGRAFT_WAIT_EVENT(process) (*(const volatile uint32 *) &(process)->wait_event_info)
-#define PGRAFT_WAIT_CLASS(process) (PGRAFT_WAIT_EVENT(process) & 0xFF000000)
+#define PGRAFT_WAIT_CLASS(event)   ((event) & 0xFF000000)
 
 /* Processes the interrupts of the startup process, and of the WAL receiver. */
 #if PG_VERSION_NUM >= 180000

@@ -116,7 +116,8 @@ abort_if_possible(void)
 static bool
 waits_for_lock(void)
 {
-	return MyProcPort != NULL && PGRAFT_WAIT_CLASS(MyProc) == PG_WAIT_LOCK && INTERRUPTS_CAN_BE_PROCESSED();
+	return MyProcPort != NULL && PGRAFT_WAIT_CLASS(PGRAFT_WAIT_EVENT(MyProc)) == PG_WAIT_LOCK &&
+		   INTERRUPTS_CAN_BE_PROCESSED();
 }
 
 /* With remote_apply, enough standbys can have the commit on disk, while their sessions block its replay. */

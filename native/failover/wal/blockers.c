@@ -76,27 +76,34 @@ cancel_transactions(void)
 #endif
 }
 
-/* The class of the event for which an auxiliary process waits, or 0. */
+/* The event for which an auxiliary process waits, or 0. */
 static uint32
-wait_class(BackendType type)
+wait_event(BackendType type)
 {
 	PGPROC *process = AuxiliaryPidGetProc(pgraft_sessions_find(type));
 
-	return process != NULL ? PGRAFT_WAIT_CLASS(process) : 0;
+	return process != NULL ? PGRAFT_WAIT_EVENT(process) : 0;
 }
 
+/* The class of the event for which the startup process waits, or 0. */
 static uint32
 replay_waits_for(void)
 {
-	return wait_class(B_STARTUP);
+	return PGRAFT_WAIT_CLASS(wait_event(B_STARTUP));
 }
 
 /* After max_standby_streaming_delay, the startup process waits for sessions without a wait event. */
 static bool
 replay_may_wait_for_session(void)
 {
-	uint32 class = replay_waits_for();
+	uint32 event = wait_event(B_STARTUP);
+	uint32 class = PGRAFT_WAIT_CLASS(event);
 
+#if PG_VERSION_NUM < 190000
+	/* Any role can keep a page locked for hours, with an index scan.  Later releases use another class for that. */
+	if (event == (PG_WAIT_LWLOCK | LWTRANCHE_BUFFER_CONTENT))
+		return true;
+#endif
 	return class != PG_WAIT_IO && class != PG_WAIT_LWLOCK && class != PG_WAIT_ACTIVITY && class != PG_WAIT_TIMEOUT;
 }
 
@@ -107,7 +114,7 @@ pgraft_blockers_may_delay(void)
 	uint32 class = replay_waits_for();
 
 	return replay_may_wait_for_session() || class == PG_WAIT_IO ||
-		   (class != PG_WAIT_ACTIVITY && wait_class(B_CHECKPOINTER) == PG_WAIT_IO);
+		   (class != PG_WAIT_ACTIVITY && PGRAFT_WAIT_CLASS(wait_event(B_CHECKPOINTER)) == PG_WAIT_IO);
 }
 
 /* These calls fail if the process has ended. */

@@ -253,16 +253,49 @@ final class StalledClientTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(0);
         try (StalledClient client = StalledClient.connect(standby, "app")) {
             client.send("SELECT ltrim(repeat('a', 10000000 * number), repeat('b', 1000000) || 'a') FROM item");
-            Await.until(
-                    "the function has run for a while",
-                    () -> standby.truth(
-                            "SELECT now() - query_start > '2s' FROM pg_stat_activity WHERE pid = ? AND state ="
-                                    + " 'active'",
-                            client.pid()));
+            awaitLongQuery(standby, client);
             failed.rows("TRUNCATE item");
             assertFailover(cluster, failed);
             assertEquals(1, standby.logged("restarting, because process " + client.pid() + " does not end"));
         }
+    }
+
+    /** A scan locks a page of the index while it compares its entries. That must not look like a bug in replay. */
+    @Test
+    @Tag("long")
+    void when_scans_keep_a_page_locked_on_all_standbys_then_one_of_them_takes_over(FailoverCluster cluster)
+            throws Exception {
+        TestNode failed = prepare(cluster);
+        failed.rows("""
+            CREATE TABLE place AS SELECT point(i, i) AS spot FROM generate_series(1, 100) i;
+            CREATE INDEX ON place USING gist (spot);
+            GRANT SELECT ON place TO app\
+            """);
+        cluster.awaitReplay();
+        for (TestNode standby : cluster.standbys()) {
+            try (StalledClient client = StalledClient.connect(standby, "app")) {
+                client.send("SET enable_seqscan = off; SELECT (SELECT count(*) FROM place WHERE true"
+                        + " AND spot <@ area".repeat(1000)
+                        + ") FROM (SELECT polygon(1000000, '<(0,0),1000>') AS area OFFSET 0) a");
+                awaitLongQuery(standby, client);
+                // This only saves CPU time. The scan would take many minutes.
+                standby.signal(client.pid(), "STOP");
+            }
+        }
+        failed.rows("INSERT INTO place VALUES (point(0, 0))");
+        Await.until("both standbys report that replay waits", () -> failed.truth("""
+            SELECT count(*) = 2 FROM pgraft.failover_status WHERE detail LIKE '%replay has made no progress%'\
+            """));
+
+        assertFailover(cluster, failed);
+    }
+
+    private static void awaitLongQuery(TestNode node, StalledClient client) throws InterruptedException {
+        Await.until(
+                "the query has run for a while",
+                () -> node.truth(
+                        "SELECT now() - query_start > '2s' FROM pg_stat_activity WHERE pid = ? AND state = 'active'",
+                        client.pid()));
     }
 
     /** Replay waits until all processes have closed the files of the database, also those without a transaction. */
