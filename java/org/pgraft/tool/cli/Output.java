@@ -124,7 +124,7 @@ public final class Output {
         }
     }
 
-    private static String printable(String text) {
+    static String printable(String text) {
         return text.replaceAll("[\n\t]+", " ").replaceAll("\\p{Cc}", "?");
     }
 }

@@ -9,7 +9,7 @@ public final class Terminal {
 
     /** Returns false if the answer is not yes. Without a terminal, it fails with a hint to {@code option}. */
     public static boolean confirm(String question, String option) {
-        final String answer = console(option).readLine("%s [y/N] ", question);
+        final String answer = console(option).readLine("%s [y/N] ", Output.printable(question));
         return answer != null && answer.strip().matches("(?i)y|yes");
     }
 

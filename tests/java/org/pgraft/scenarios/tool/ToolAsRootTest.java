@@ -18,6 +18,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.Ports;
@@ -29,6 +30,8 @@ import org.pgraft.harness.Tool;
 @Tag("ci")
 final class ToolAsRootTest {
     private static final int PATIENCE_MILLIS = 120_000;
+    private static final String REQUESTS = "real/n1.pgraft/requests";
+    private static final String NOT_NEEDED = "there is nothing to recover";
 
     @TempDir
     Path directory;
@@ -124,15 +127,86 @@ final class ToolAsRootTest {
     @Test
     @Tag("long")
     void when_postgres_names_a_library_as_the_key_of_the_members_then_root_refuses_it() throws Exception {
-        shell("pgraft sandbox init --dir real --nodes 1 --failover --port " + Ports.take() + " --peer-port "
-                + Ports.take() + " --pg-config " + Build.plain().binaries()
-                + "/pg_config --set pgraft.replication_options=sslkey=/planted.so:key");
+        createServer("--set pgraft.replication_options=sslkey=/planted.so:key");
         try {
             shell("pgraft sandbox start --dir real");
             assertContains(shell("! pgraft restore --check --latest --dir real"), "root does not use an SSL engine");
         } finally {
             shell("pgraft sandbox destroy --yes --dir real");
         }
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_group_may_read_the_data_then_only_root_and_postgres_reach_the_engine() throws Exception {
+        String recover = "pgraft recover --yes --pgdata real/n1";
+        String inGroup = "setpriv --reuid nobody --regid postgres --clear-groups ";
+        createServer("");
+        try {
+            shell("chmod 755 real; chmod -R g+rX real/n1; pgraft sandbox start --dir real");
+            shell("chmod g+rX real/n1.pgraft");
+            // Without sessions, only the engine can give this answer.
+            shell("cd real/n1; echo 'local all all reject' >pg_hba.conf; kill -HUP $(head -n 1 postmaster.pid)");
+            Await.until("sessions fail", () -> shell("! pgraft status --pgdata real/n1").contains("rejects"));
+            assertContains(shell("! " + recover), NOT_NEEDED);
+            assertContains(shell("! runuser -u postgres -- " + recover), NOT_NEEDED);
+
+            assertContains(shell(inGroup + "ls real/n1.pgraft"), "requests");
+            assertContains(shell("! " + inGroup + recover), "the server belongs to the user postgres");
+            for (String access : List.of("ls " + REQUESTS, "touch " + REQUESTS + "/forged.sent")) {
+                assertContains(shell("! " + inGroup + access), "Permission denied");
+            }
+        } finally {
+            shell("pgraft sandbox destroy --yes --dir real");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    void when_postgres_poses_as_the_engine_then_it_gets_neither_files_nor_the_terminal_of_root() throws Exception {
+        createServer("");
+        try {
+            shell("""
+                pgraft sandbox start --dir real
+                echo "pgraft.data_dir = '$PWD/sandbox'" >>real/n1/postgresql.auto.conf
+                ln -s ../private sandbox/requests
+                """);
+            String before = shell("ls -ld --full-time private");
+            shell("! pgraft recover --yes --pgdata real/n1");
+            assertEquals(before, shell("ls -ld --full-time private"));
+
+            shell("""
+                rm sandbox/requests
+                install -d -o postgres sandbox/requests
+                printf '%s\\n' sqlstate=XX000 message=of-root >private/answer
+                printf 'rows=2\\n0.state=chosen\\n0.name=n1\\n1.state=lost\\n1.name=\\033]0;title\\n' >sandbox/answer
+                """);
+            String secret = recoverWithAnswer("private/answer");
+            assertContains(secret, ".answered");
+            assertFalse(secret.contains("of-root"), secret);
+            String question = recoverWithAnswer("sandbox/answer");
+            assertContains(question, "Continue without");
+            assertFalse(question.contains("\033]"), question);
+        } finally {
+            shell("pgraft sandbox destroy --yes --dir real");
+        }
+    }
+
+    /** Answers the request of the command with a link to a file, and returns what the terminal shows. */
+    private String recoverWithAnswer(String file) {
+        return shell("answer=$PWD/" + file + "\n" + """
+            timeout 100 sh -ec '
+              until sent=$(ls sandbox/requests/*.sent 2>/dev/null); do sleep 0.1; done
+              ln -s "$0" "${sent%.sent}.answered"
+              rm "$sent"' "$answer" &
+            echo no | script -qec 'pgraft recover --pgdata real/n1' /dev/null || wait
+            """);
+    }
+
+    /** Creates the sandbox "real" with the server n1, and does not start it. */
+    private void createServer(String options) {
+        shell("pgraft sandbox init --dir real --nodes 1 --failover --port " + Ports.take() + " --peer-port "
+                + Ports.take() + " --pg-config " + Build.plain().binaries() + "/pg_config " + options);
     }
 
     @Test
