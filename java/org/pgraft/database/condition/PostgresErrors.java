@@ -28,8 +28,8 @@ public final class PostgresErrors {
             new Known("No space left on device", "Free disk space on {server}."),
             new Known(
                     "out of shared memory",
-                    "The next attempt has a larger lock table. If this repeats, sessions on {server} may fill it. Look"
-                            + " for their role in its server log, and block it with ALTER ROLE ... NOLOGIN."),
+                    "The next attempt has a larger lock table. If this repeats, sessions on {server} may fill it."
+                            + " Reject their role in pg_hba.conf; see docs/explanation/security.md."),
             new Known("required WAL directory", "Mount the disk of pg_wal on {server}."),
             new Known(
                     "directory \"([^\"]+)\" does not exist", "Create the directory $1 on {server}, or mount its disk."),

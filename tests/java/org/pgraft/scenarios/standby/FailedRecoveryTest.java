@@ -108,6 +108,7 @@ final class FailedRecoveryTest extends ClusterTest {
         long before = standby.logged(shortest);
         primary.rows("CREATE ROLE greedy LOGIN");
         for (int i = 0; i < 2; i++) {
+            cluster.awaitStreaming();
             cluster.awaitReplay();
             try (Session session = standby.connect("greedy")) {
                 assertEquals("53200", fillLockTable(session));
@@ -115,18 +116,24 @@ final class FailedRecoveryTest extends ClusterTest {
                         + " EXECUTE format('CREATE TABLE item_%s ()', txid_current() * 1000 + i); END LOOP; END $$");
                 awaitFailure(cluster, standby, "out of shared memory");
             }
-            cluster.awaitStreaming();
         }
-        assertEquals(before + 2, standby.logged(shortest));
 
-        // the remedy in docs/explanation/security.md
+        // the remedies in docs/explanation/security.md
+        Await.accepted(
+                "the rule is stored",
+                () -> primary.rows("SELECT pgraft_config_set('pg_hba.conf', 'host all greedy all reject')"));
+        cluster.awaitStreaming();
+        assertEquals(before + 2, standby.logged(shortest));
+        SQLException refusal = assertThrows(SQLException.class, () -> standby.connect("greedy"));
+        assertEquals("28000", refusal.getSQLState());
+        primary.rows("SELECT pgraft_config_reset('pg_hba.conf')");
         primary.rows("""
             DO $$ BEGIN EXECUTE (
               SELECT 'REVOKE EXECUTE ON FUNCTION ' || string_agg(oid::regprocedure::text, ', ') || ' FROM PUBLIC'
                 FROM pg_proc WHERE proname ~ '^pg_(try_)?advisory_(xact_)?lock'); END $$\
             """);
         cluster.awaitReplay();
-        try (Session session = standby.connect("greedy")) {
+        try (Session session = Await.value("the role is admitted", () -> standby.connect("greedy"), any -> true)) {
             assertEquals("42501", fillLockTable(session));
         }
     }
