@@ -344,11 +344,15 @@ public final class Program {
         if (process.isAlive()) {
             final boolean interrupted = Thread.interrupted();
             try {
-                // A shell waits for the end of its programs, and then ends itself.
-                endChildren(process.toHandle(), System.nanoTime() + REAP_NANOS);
-                process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS);
+                final long deadline = System.nanoTime() + REAP_NANOS;
+                // A shell waits for the end of its programs, and then ends itself, or starts the next one.
+                do {
+                    endChildren(process.toHandle(), deadline);
+                } while (!process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
+                        && process.children().findAny().isPresent()
+                        && System.nanoTime() - deadline < 0);
                 // Process.destroyForcibly() would discard the last output.
-                process.toHandle().destroyForcibly();
+                kill(process.toHandle());
                 process.waitFor(END_SECONDS, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
@@ -364,12 +368,16 @@ public final class Program {
         final List<ProcessHandle> children = parent.children().toList();
         for (ProcessHandle child : children) {
             endChildren(child, deadlineNanos);
-            final List<ProcessHandle> startedMeanwhile = child.descendants().toList();
-            child.destroyForcibly();
-            startedMeanwhile.forEach(ProcessHandle::destroyForcibly);
+            kill(child);
         }
         while (children.stream().anyMatch(ProcessHandle::isAlive) && System.nanoTime() - deadlineNanos < 0) {
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
+    }
+
+    private static void kill(ProcessHandle program) {
+        final List<ProcessHandle> startedMeanwhile = program.descendants().toList();
+        program.destroyForcibly();
+        startedMeanwhile.forEach(ProcessHandle::destroyForcibly);
     }
 }

@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.harness.Await;
 
 /** A program can be silent for long, but must make progress. */
@@ -124,5 +126,25 @@ final class ProgramTest {
         caller.interrupt();
         caller.join();
         assertTrue(output.contains("reaping"), output::toString);
+    }
+
+    /** For example, a restore_command that tries a second archive, or the same one again. */
+    @ParameterizedTest
+    @ValueSource(strings = {"hang || hang || hang; true", "until hang; do :; done"})
+    void when_a_script_continues_after_its_program_was_ended_then_none_remains(String commands, @TempDir Path directory)
+            throws Exception {
+        final Path started = directory.resolve("started");
+        final Program script = Program.shell(
+                "hang() { sh -c 'echo $$ >> \"$0\"; exec sleep 200' \"$0\"; }; " + commands, started);
+        final Thread caller = new Thread(() -> assertThrows(InterruptedException.class, script::run));
+        caller.start();
+        Await.until("the program runs", () -> Files.exists(started));
+        caller.interrupt();
+        caller.join();
+        for (String pid : Files.readAllLines(started)) {
+            Await.until(pid + " has ended", () -> ProcessHandle.of(Long.parseLong(pid))
+                    .flatMap(process -> process.info().command())
+                    .isEmpty());
+        }
     }
 }
