@@ -11,11 +11,14 @@
  * If the startup process was killed, the one of the next start waits before it reads
  * any data.
  *
+ * After a start, only replay finds the end of the WAL.  But an election needs this end
+ * also if replay fails again, so each attempt passes it on to the next one.
+ *
  * While the startup process waits, it can hold locks on pages that are changed only in
  * part.  So the server is then stopped without a checkpoint, which would write them.
  *
- * Threads: the startup process; the postmaster for the number of failures; the
- * worker's main thread for pgraft_recovery_timeline().
+ * Threads: the startup process; the postmaster for what the next start must know; the
+ * worker's main thread for pgraft_recovery_timeline() and pgraft_recovery_received().
  * Locks: none.
  */
 #include "prelude.h"
@@ -25,6 +28,7 @@
 #include "catalog/pg_control.h"
 #include "common/controldata_utils.h"
 #include "postmaster/startup.h"
+#include "replication/walreceiver.h"
 
 #include "failover/settings/limits.h"
 #include "failover/restart/recovery.h"
@@ -39,9 +43,10 @@
 
 #define CHECK_MS 100
 
-/* For the next start: the number of failures in a row, and whether the startup process was killed. */
+/* For the next start: the number of failures in a row, whether the startup process was killed, and the WAL's end. */
 #define FAILURES_VARIABLE "PGRAFT_FAILED_RECOVERIES"
 #define CRASHED_VARIABLE  "PGRAFT_RECOVERY_CRASHED"
+#define RECEIVED_VARIABLE "PGRAFT_RECEIVED_WAL"
 #define FAILURES_MAX	  100
 
 static emit_log_hook_type previous_log_hook = NULL;
@@ -51,6 +56,10 @@ static bool crashed_before = false;
 
 /* Whether the startup process has waited.  The postmaster reads this after its shared memory is gone. */
 static bool has_waited = false;
+
+/* Before this start, the server has confirmed no WAL after this end.  InvalidXLogRecPtr if that is not known. */
+static XLogRecPtr received = InvalidXLogRecPtr;
+static TimeLineID received_timeline = 0;
 
 /* ---------- startup process ---------- */
 
@@ -147,6 +156,14 @@ pgraft_recovery_timeline(void)
 	return timeline;
 }
 
+/* The end of the WAL that the server had received before this start, or InvalidXLogRecPtr. */
+XLogRecPtr
+pgraft_recovery_received(TimeLineID *timeline)
+{
+	*timeline = received_timeline;
+	return received;
+}
+
 /* ---------- postmaster ---------- */
 
 /* Whether recovery has failed and the startup process waits. */
@@ -156,11 +173,28 @@ pgraft_recovery_has_failed(void)
 	return PGRAFT_READ(pgraft_failover()->recovery_due_ns) != 0;
 }
 
+/*
+ * The last report of the worker can be older than the last confirmation.  Once a server has worked, the postmaster
+ * waits for the exit of the WAL receiver, so its position is final.  A killed process can hold the spinlock.
+ */
 static void
-remember_wait(int code, Datum argument)
+remember_received(const PgraftFailover *failover)
+{
+	bool known = failover->worked != 0 && failover->role != PGRAFT_SERVER_PRIMARY;
+
+	if (WalRcv->flushedUpto == InvalidXLogRecPtr)
+		return;
+	received = known ? Max(WalRcv->flushedUpto, (XLogRecPtr) failover->received_wal) : InvalidXLogRecPtr;
+	received_timeline = Max(WalRcv->receivedTLI, (TimeLineID) failover->received_epoch);
+}
+
+/* on_shmem_exit callback */
+static void
+remember_attempt(int code, Datum argument)
 {
 	has_waited = pgraft_recovery_has_failed();
 	failures = failures_in_a_row();
+	remember_received(pgraft_failover());
 }
 
 /* Called when the postmaster has created its shared memory. */
@@ -176,19 +210,21 @@ pgraft_recovery_watch(void)
 		failures = 0;
 	}
 	again = true;
-	on_shmem_exit(remember_wait, (Datum) 0);
+	on_shmem_exit(remember_attempt, (Datum) 0);
 }
 
 /* Called before the postmaster executes the server again, which may follow a crash. */
 void
 pgraft_recovery_prepare_start(bool crashed)
 {
-	char value[16];
+	char value[32];
 
 	if (!has_waited && !crashed)
 		return;
 	snprintf(value, sizeof(value), "%d", Min(failures + 1, FAILURES_MAX));
 	(void) setenv(FAILURES_VARIABLE, value, 1);
+	snprintf(value, sizeof(value), "%u %llu", received_timeline, (unsigned long long) received);
+	(void) setenv(RECEIVED_VARIABLE, value, 1);
 	if (!has_waited)
 		(void) setenv(CRASHED_VARIABLE, "1", 1);
 }
@@ -198,10 +234,17 @@ void
 pgraft_recovery_install(void (*restart)(void))
 {
 	const char *failed = getenv(FAILURES_VARIABLE);
+	char *end = getenv(RECEIVED_VARIABLE);
 
 	request_restart = restart;
 	failures = failed == NULL ? 0 : atoi(failed);
 	crashed_before = getenv(CRASHED_VARIABLE) != NULL;
+	if (end != NULL)
+	{
+		received_timeline = (TimeLineID) strtoul(end, &end, 10);
+		received = strtoull(end, NULL, 10);
+	}
+	(void) unsetenv(RECEIVED_VARIABLE);
 	(void) unsetenv(FAILURES_VARIABLE);
 	(void) unsetenv(CRASHED_VARIABLE);
 	previous_log_hook = emit_log_hook;

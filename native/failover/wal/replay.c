@@ -18,6 +18,7 @@
 #include "failover/wal/blockers.h"
 #include "failover/wal/delay.h"
 #include "failover/settings/limits.h"
+#include "failover/restart/recovery.h"
 #include "failover/wal/replay.h"
 #include "failover/fence/sessions.h"
 #include "shmem/shared.h"
@@ -109,6 +110,8 @@ pgraft_replay_report(void)
 
 	pg_memory_barrier();
 	received = GetWalRcvFlushRecPtr(NULL, &timeline);
+	if (received == InvalidXLogRecPtr && failover->role == PGRAFT_SERVER_FAILED)
+		received = pgraft_recovery_received(&timeline);
 	failover->received_wal = Max(failover->wal_end, (int64) received);
 	failover->received_epoch = Max(failover->timeline, (int64) timeline);
 	failover->received_promise = received == InvalidXLogRecPtr ? 0 : promised;

@@ -88,8 +88,8 @@ public record FlushedWal(Map<Integer, WalEnd> ends) {
     /** Returns the report, marked as outdated if the server knows the end of its WAL, and has less than it had. */
     public ServerReport check(ServerReport server, FailoverState state, Rules rules) {
         final boolean replayed = server.role() == Role.STANDBY && server.ready() && server.promised() > 0;
-        return (replayed || server.knowsEndWithoutReplay())
-                        && !rules.mayReport(server.flushedEnd(), required(server.node(), state))
+        final WalEnd end = replayed ? server.flushedEnd() : server.replay().received();
+        return (replayed || server.knowsEndWithoutReplay()) && !rules.mayReport(end, required(server.node(), state))
                 ? server.asOutdated()
                 : server;
     }

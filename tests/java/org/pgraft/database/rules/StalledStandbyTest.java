@@ -89,6 +89,17 @@ final class StalledStandbyTest extends PrimaryDecisionFixture {
     }
 
     @Test
+    void when_a_failed_standby_has_restarted_then_what_it_has_received_decides_whether_it_is_outdated() {
+        final ServerReport restarted = server(3, Role.FAILED)
+                .ready(false)
+                .end(2, 300)
+                .flushed(300)
+                .replay(new Replay(END, Stall.NONE))
+                .build();
+        assertFalse(decision.check(restarted, state, FlushedWal.NONE.with(3, END)).outdated());
+    }
+
+    @Test
     void when_replication_is_asynchronous_then_a_hanging_standby_without_more_wal_is_not_awaited() {
         state = state.withLossMax(1000);
         written = END;

@@ -94,6 +94,39 @@ final class HangingReplayTest extends ClusterTest {
     }
 
     @Test
+    void when_the_standbys_crash_at_a_record_after_the_check_then_the_old_primary_is_elected_again(
+            FailoverCluster cluster) throws Exception {
+        TestNode primary = cluster.primary();
+        List<TestNode> standbys = cluster.standbys();
+        long epoch = cluster.epoch();
+        cluster.nodes().forEach(HangingReplayTest::createDirectory);
+        PausedProcess checkpointer = PausedProcess.switchover(primary);
+        List<PausedProcess> replays =
+                List.of(PausedProcess.startup(standbys.get(0)), PausedProcess.startup(standbys.get(1)));
+        // each server has its own directory with this name
+        primary.rows("CREATE TABLESPACE space LOCATION '/proc/self/cwd/space'");
+        primary.rows(CREATE_TABLE);
+        for (TestNode standby : standbys) {
+            standby.host().run("rm", "-r", standby.data() + "/space").orFail("rm");
+        }
+        long starts = primary.logged("entering standby mode");
+        checkpointer.resume();
+        Await.until("the old primary restarts", () -> primary.logged("entering standby mode") > starts);
+
+        replays.forEach(replay -> replay.node().signal(replay.pid(), "KILL"));
+
+        Await.until("there is a new primary", () -> cluster.epoch() > epoch);
+        assertEquals(primary, cluster.primary());
+        assertEquals(1000, primary.number("SELECT count(*) FROM item"));
+        standbys.forEach(HangingReplayTest::createDirectory);
+        Await.accepted("the tablespace is dropped", () -> cluster.primary().rows("DROP TABLESPACE space"));
+    }
+
+    private static void createDirectory(TestNode node) {
+        node.host().run("mkdir", node.data() + "/space").orFail("mkdir");
+    }
+
+    @Test
     void when_one_standby_hangs_and_the_primary_fails_then_the_other_one_takes_over(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
