@@ -173,6 +173,8 @@ worker_exits(int code, Datum argument)
 		pgraft_event_report(PGRAFT_EVENT_LEADER_LEASE_LOST,
 							had_lease ? "the worker stopped" : "the lease expired before the worker stopped");
 	report_exit();
+	/* Programs of the engine can hang, and nothing else would end them.  The worker leads its process group. */
+	(void) kill(-MyProcPid, SIGTERM);
 }
 
 /* Resets the status that the previous worker has left. */

@@ -14,6 +14,11 @@ import org.pgraft.shared.os.Program;
 public record ArchiveReader(Path data, String text) {
     private static final Pattern PLACEHOLDER = Pattern.compile("%[fpr%]");
 
+    /** The exit status of a program that a signal has ended is the sum of this number and that of the signal. */
+    private static final int SIGNALED = 128;
+
+    private static final int SIGNAL_MAX = 64;
+
     /**
      * How the command has answered a request.
      *
@@ -65,6 +70,10 @@ public record ArchiveReader(Path data, String text) {
         final int status = Program.shell(expand(name, temporary.toString(), "%"))
                 .in(data)
                 .run(line -> last[0] = line.isBlank() ? last[0] : line);
+        // As in PostgreSQL, this does not mean that the file is missing. The server may stop, so ask for no other one.
+        if (status > SIGNALED && status <= SIGNALED + SIGNAL_MAX) {
+            throw new IOException("restore_command was terminated by signal " + (status - SIGNALED));
+        }
         return new Answer(status == 0 && Files.exists(target), status, last[0]);
     }
 

@@ -145,6 +145,14 @@ final class ArchiveSearchTest {
     }
 
     @Test
+    void when_a_signal_ends_the_command_then_no_other_one_starts() throws Exception {
+        final ArchiveReader reader = new ArchiveReader(data, "echo %f >> requests; kill $$");
+
+        assertEquals(ArchivedWal.SILENT, ArchiveSearch.after(END, servers.state, true, reader, Duration.ofMinutes(5)));
+        assertEquals(name(2, 3) + "\n", Files.readString(data.resolve("requests")));
+    }
+
+    @Test
     void when_the_archive_hangs_or_delivers_nothing_then_it_has_not_answered() {
         assertEquals(
                 ArchivedWal.SILENT,

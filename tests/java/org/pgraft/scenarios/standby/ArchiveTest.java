@@ -28,6 +28,7 @@ final class ArchiveTest extends ClusterTest {
     private static final String FAILURE = "archive-fails";
 
     private static final String HISTORY = ".history";
+    private static final String RESTORE_COMMAND = "cp ../archive/%f %p";
 
     @RegisterExtension
     static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
@@ -36,7 +37,7 @@ final class ArchiveTest extends ClusterTest {
             "archive_command",
             "test ! -e ../" + FAILURE + " && mkdir -p ../archive && cp %p ../archive/%f",
             "restore_command",
-            "cp ../archive/%f %p"));
+            RESTORE_COMMAND));
 
     /** Names of the archived files. */
     private static Set<String> archive(FailoverCluster cluster) {
@@ -162,6 +163,25 @@ final class ArchiveTest extends ClusterTest {
                             .count(),
                     "files that were not archived again");
         }
+    }
+
+    @Test
+    @Tag("processes")
+    void when_a_server_stops_its_engine_while_restore_command_hangs_then_the_command_ends(FailoverCluster cluster)
+            throws Exception {
+        TestNode standby = cluster.standbys().get(0);
+        long worker = standby.worker();
+        String[] search = {"pgrep", "--pgroup", Long.toString(worker), "-xf", "sleep 200"};
+        standby.set("restore_command", "until sleep 200; do true; done");
+        standby.reload();
+        Await.until("the command runs", () -> standby.host().run(search).status() == 0);
+
+        standby.signal(worker, "TERM");
+
+        Await.until("another worker runs", () -> standby.worker() != worker);
+        Await.until("the command has ended", () -> standby.host().run(search).status() == 1);
+        standby.set("restore_command", RESTORE_COMMAND);
+        standby.reload();
     }
 
     @Test
