@@ -78,6 +78,27 @@ final class CopyWal {
         }
     }
 
+    /**
+     * Moves the slot to the end of a copy that has not started yet. The slot has not moved during the copy, so it can
+     * be close to its limit.
+     */
+    void keepAfter(String folder, String primary, String slot) throws IOException, InterruptedException {
+        final List<Path> all = segments(files.walFolder(folder));
+        if (!all.isEmpty()) {
+            // The last record can begin in the file before the last one.
+            final Path needed = all.get(Math.max(0, all.size() - 2));
+            advance(
+                    SourceServer.of(programs, primary),
+                    slot,
+                    Segment.named(needed.getFileName().toString(), Files.size(needed)));
+        }
+    }
+
+    private static void advance(SourceServer source, String slot, Segment first)
+            throws IOException, InterruptedException {
+        source.query(ADVANCE_SLOT.formatted(slot, WalEnd.lsn(first.start())));
+    }
+
     void deleteRemains() throws IOException {
         DurableFile.delete(files.walFolder(FOLDER));
     }
@@ -142,8 +163,7 @@ final class CopyWal {
                 deliver(file);
             }
             if (!complete.isEmpty()) {
-                source.query(ADVANCE_SLOT.formatted(
-                        slot, WalEnd.lsn(Segment.named(delivered, size).start())));
+                advance(source, slot, Segment.named(delivered, size));
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -84,7 +84,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     /** Whether only another copy can help this one. */
     private volatile boolean hopeless;
 
-    private volatile WalNeed need;
+    private volatile WalNeed need = new WalNeed(FailoverState.INITIAL, "", 0, 0);
 
     /** Whether the thread only deletes files, which may continue while the server is promoted. */
     private volatile boolean deleting;
@@ -289,15 +289,25 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         }
         deleteUnneeded();
         final Optional<String> filled = fromBackup(primary);
-        final String folder = filled.isPresent()
-                ? filled.get()
-                : copy.take(
-                        primary + CONNECTION,
-                        options.get().rate(),
-                        percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
+        final String folder = filled.isPresent() ? filled.get() : fromPrimary(primary);
         final Kind kind = replaced.isPresent() ? Kind.OLD : Kind.EMPTY;
         files.countCopy();
         plan(Plan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
+    }
+
+    /** Returns the folder. */
+    private String fromPrimary(String primary) throws IOException, InterruptedException {
+        final String folder = copy.take(
+                primary + CONNECTION,
+                options.get().rate(),
+                percent -> progress = progress(ServerState.COPYING, COPY + ", " + percent + " %"));
+        try {
+            wal.keepAfter(folder, primary + CONNECTION, need.slot());
+        } catch (IOException e) {
+            // The copy is good nevertheless.
+            LOG.warn("could not move the replication slot of this server to the end of the copy: {}", e.getMessage());
+        }
+        return folder;
     }
 
     /** Returns the folder. If the present files are a copy that has never streamed, the backup can be the reason. */

@@ -29,7 +29,6 @@ final class LargeCopyTest extends ClusterTest {
     static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
             "max_slot_wal_keep_size", "128MB",
             "min_wal_size", "32MB",
-            "log_replication_commands", "on",
             "pgraft.election_timeout", "2s"));
 
     /** Returns the hint for a server that has failed for a reason. */
@@ -84,6 +83,56 @@ final class LargeCopyTest extends ClusterTest {
     }
 
     @Test
+    void when_the_slot_reaches_its_limit_before_a_copy_starts_then_the_copy_is_kept(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode standby = cluster.standbys().get(0);
+        long copy = NewCopies.count(standby) + 1;
+        cluster.stop(standby, "fast");
+        cluster.awaitQuorumOf(primary, cluster.cluster().others(primary, standby).get(0));
+        writeHalfOfTheLimit(primary);
+        Await.accepted("the order", () -> primary.rows("SELECT pgraft_reinit(?)", standby.name()));
+        cluster.start(standby);
+        NewCopies.hold(standby, copy);
+        cluster.kill(standby);
+
+        writeHalfOfTheLimit(primary);
+        cluster.start(standby);
+
+        cluster.assertSameData();
+        assertEquals(copy, NewCopies.count(standby));
+    }
+
+    private static void writeHalfOfTheLimit(TestNode primary) throws Exception {
+        for (int i = 0; i < 4; i++) {
+            NewCopies.writeFile(primary);
+        }
+        primary.rows("CREATE TABLE confirmed (); DROP TABLE confirmed");
+        primary.rows("CHECKPOINT");
+    }
+
+    @Test
+    void when_the_rate_is_limited_then_the_primary_delays_the_copy(FailoverCluster cluster) throws Exception {
+        TestNode primary = cluster.primary();
+        TestNode standby = cluster.standbys().get(0);
+        setRate(cluster, "32kB");
+        primary.rows("SELECT pgraft_reinit(?)", standby.name());
+
+        long sender = Await.value(
+                "the primary delays the copy",
+                () -> primary.number("SELECT pid FROM pg_stat_activity WHERE wait_event ILIKE 'BaseBackupThrottle'"),
+                pid -> true);
+
+        setRate(cluster, "0");
+        primary.rows("SELECT pg_terminate_backend(?::int)", sender);
+        cluster.assertSameData();
+    }
+
+    private static void setRate(FailoverCluster cluster, String rate) throws Exception {
+        Tool.through(cluster.primary()).text("config", "set", "pgraft.copy_rate=" + rate);
+    }
+
+    @Test
     void when_two_copies_in_a_row_lack_wal_then_the_server_waits_for_an_operator(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -112,7 +161,9 @@ final class LargeCopyTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(1);
         String disk = standby.host().directory() + "/small";
         standby.host().run("mkdir", disk).orFail("mkdir");
-        Output mount = standby.host().mountMemory(disk, 700);
+        // the server can still have the WAL of the other tests
+        String used = standby.host().run("du", "-sm", standby.data()).text().split("\t")[0];
+        Output mount = standby.host().mountMemory(disk, Integer.parseInt(used) + 600);
         assumeTrue(mount.status() == 0, "cannot mount a file system: " + mount.text());
         primary.rows("CREATE TABLE item WITH (fillfactor = 10) AS"
                 + " SELECT repeat('x', 500) FROM generate_series(1, 9000)");
@@ -125,14 +176,12 @@ final class LargeCopyTest extends ClusterTest {
         standby.host().run("sh", "-ec", move, "sh", standby.data(), disk).orFail(move);
         cluster.start(standby);
         cluster.awaitRecordedQuorum();
-        Tool.through(primary).text("config", "set", "pgraft.copy_rate=500MB");
         primary.rows("SELECT pgraft_reinit(?)", standby.name());
 
         runCommandOf(awaitFailure(cluster, standby, "of free disk space"), cluster);
 
         cluster.assertSameData();
         Await.value("no other files remain", () -> Folders.of(standby), List::isEmpty);
-        assertTrue(primary.logged("MAX_RATE 512000") > 0, "the primary knows the limit of the rate");
         standby.host().run("rm", disk + "/other").orFail("rm");
     }
 }
