@@ -314,6 +314,7 @@ typedef struct PgraftFailover
 	/* See logical_slots.c. */
 	PgraftLogicalSlots logical_slots; /* written by the worker, as a part of the report */
 	int64 first_valid_slot;			  /* written by the engine, before the action: an LSN, 0: none */
+	int64 first_valid_local_slot;	  /* the same for slots without the option failover */
 
 	PgraftBuffers buffers;
 	PgraftDoctor doctor;

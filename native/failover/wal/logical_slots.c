@@ -4,8 +4,9 @@
  *
  * A subscriber asks for a position without a timeline.  If it has received WAL that the
  * new primary lacks, PostgreSQL skips all new commits before that position, without an
- * error.  So the slots from before such a promotion become invalid.  They are not dropped,
- * because some consumers create a missing slot again, and continue.
+ * error.  So the slots from before such a promotion become invalid, and those that were
+ * left over on a former primary.  They are not dropped, because some consumers create a
+ * missing slot again, and continue.
  *
  * Threads: the worker's main thread.
  * Locks: ReplicationSlotControlLock, ProcArrayLock, and the spinlocks of slots.
@@ -32,6 +33,16 @@ is_usable(const ReplicationSlot *slot)
 	return SlotIsLogical(slot) && slot->data.persistency == RS_PERSISTENT && !pgraft_slot_is_invalid(slot);
 }
 
+static bool
+is_for_failover(const ReplicationSlot *slot)
+{
+#if PG_VERSION_NUM >= 170000
+	return slot->data.failover;
+#else
+	return false;
+#endif
+}
+
 /* The caller holds the spinlock.  The next checkpoint writes the slot. */
 static void
 mark_invalid(ReplicationSlot *slot)
@@ -55,8 +66,9 @@ void
 pgraft_logical_slots_invalidate(void)
 {
 	XLogRecPtr first_valid = (XLogRecPtr) PGRAFT_READ(pgraft_failover()->first_valid_slot);
+	XLogRecPtr first_local = (XLogRecPtr) PGRAFT_READ(pgraft_failover()->first_valid_local_slot);
 
-	for (int i = 0; first_valid != InvalidXLogRecPtr && i < max_replication_slots; i++)
+	for (int i = 0; Max(first_valid, first_local) != InvalidXLogRecPtr && i < max_replication_slots; i++)
 	{
 		ReplicationSlot *slot = &ReplicationSlotCtl->replication_slots[i];
 		NameData name;
@@ -65,7 +77,8 @@ pgraft_logical_slots_invalidate(void)
 
 		LWLockAcquire(ReplicationSlotControlLock, LW_SHARED);
 		SpinLockAcquire(&slot->mutex);
-		old = slot->in_use && is_usable(slot) && slot->data.restart_lsn < first_valid;
+		old = slot->in_use && is_usable(slot) &&
+			  slot->data.restart_lsn < (is_for_failover(slot) ? first_valid : first_local);
 		user = old ? pgraft_slot_user(slot) : 0;
 		name = slot->data.name;
 		if (old && user == 0)
@@ -83,16 +96,6 @@ pgraft_logical_slots_invalidate(void)
 							  errhint("Drop the slot, and synchronize the subscriber again.")));
 		}
 	}
-}
-
-static bool
-is_for_failover(const ReplicationSlot *slot)
-{
-#if PG_VERSION_NUM >= 170000
-	return slot->data.failover;
-#else
-	return false;
-#endif
 }
 
 /* A part of the report of this server. */

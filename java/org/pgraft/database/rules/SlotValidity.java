@@ -29,6 +29,26 @@ public final class SlotValidity {
         return Math.max(last.start().position(), last.noticed()) + 1;
     }
 
+    /**
+     * As {@link #firstValid}, for the slots that standbys do not copy. Those of a former primary are left over. Their
+     * subscriber can have continued with another slot of the same name, which sends commits before a standby has them.
+     */
+    public static long firstValidLocal(FailoverState state, int node) {
+        long left = 0;
+        int previous = 0;
+        for (Promotion next : promotions(state)) {
+            // No subscriber has used a server whose promotion has failed.
+            if (next.node() != node && !next.hasServed()) {
+                continue;
+            }
+            final long start = next.start().position() + 1;
+            // A later loss can end the WAL before that position.
+            left = previous == node && next.node() != node ? start : Math.min(left, start);
+            previous = next.node();
+        }
+        return Math.max(left, firstValid(state));
+    }
+
     /** Returns the change with which the primary ends the time in which all slots are invalid. */
     public static Optional<FailoverState> notice(FailoverState state, ServerReport own) {
         if (!own.leads(state.epoch())) {
@@ -45,9 +65,14 @@ public final class SlotValidity {
     }
 
     private static List<Promotion> losses(FailoverState state) {
+        return promotions(state).stream()
+                .filter(promotion -> promotion.mayLackCommits() || promotion.lostCommits() != 0)
+                .toList();
+    }
+
+    private static List<Promotion> promotions(FailoverState state) {
         return state.promotions().stream()
                 .filter(promotion -> promotion.epoch() >= state.origin().epoch())
-                .filter(promotion -> promotion.mayLackCommits() || promotion.lostCommits() != 0)
                 .toList();
     }
 }

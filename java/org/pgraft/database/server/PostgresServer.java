@@ -205,8 +205,8 @@ public interface PostgresServer {
     /** Sets the position after which a delayed standby removes its WAL, see {@link FailoverState#fork}. */
     void fork(WalEnd fork);
 
-    /** Sets before which position a primary invalidates its logical slots. Call it before {@link #apply}. */
-    default void firstValidSlot(long position) {}
+    /** Sets before which positions a primary invalidates its logical slots. Call it before {@link #apply}. */
+    default void firstValidSlots(long failover, long local) {}
 
     /** Whether clients may read this standby. This does not change during an election of a primary. */
     boolean isReadable();

@@ -128,7 +128,7 @@ final class ServerControl {
         }
         final boolean correct = isHistoryCorrect(own, state, seen);
         server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
-        server.firstValidSlot(SlotValidity.firstValid(state));
+        server.firstValidSlots(SlotValidity.firstValid(state), SlotValidity.firstValidLocal(state, self));
         SlotValidity.notice(state, own).ifPresent(propose);
         final boolean lacksWal = server.received() < seen.oldest();
         final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);

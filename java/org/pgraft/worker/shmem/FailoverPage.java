@@ -190,8 +190,9 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
-    public void firstValidSlot(long position) {
-        write(PgraftFailover.FIRST_VALID_SLOT, position);
+    public void firstValidSlots(long failover, long local) {
+        write(PgraftFailover.FIRST_VALID_SLOT, failover);
+        write(PgraftFailover.FIRST_VALID_LOCAL_SLOT, local);
     }
 
     private Role role() {

@@ -45,6 +45,36 @@ final class SlotValidityTest {
     }
 
     @Test
+    void when_a_former_primary_takes_over_again_then_only_its_leftover_slots_end() {
+        elect(3, Reason.SWITCHOVER, 0);
+        elect(3, Reason.RESTARTED, 0);
+        assertEquals(0, SlotValidity.firstValidLocal(servers.state, 3));
+
+        elect(2, Reason.LOST, 0);
+        elect(3, Reason.LOST, 0);
+        assertEquals(0, SlotValidity.firstValidLocal(servers.state, 3), "n2 has never admitted clients");
+
+        elect(2, Reason.SWITCHOVER, 0);
+        servers.state = servers.state.withOutage(1000);
+        assertEquals(0, SlotValidity.firstValidLocal(servers.state, 2), "it can have created slots as a standby");
+
+        servers.reports.put(3, ReportBuilder.standby(3).end(servers.state.epoch(), 900).build());
+        elect(3, Reason.LOST, 0);
+        elect(3, Reason.RESTARTED, 0);
+        assertEquals(501, SlotValidity.firstValidLocal(servers.state, 3));
+        assertEquals(0, firstValid());
+    }
+
+    @Test
+    void when_a_loss_ends_the_wal_before_the_leftover_slots_then_new_slots_are_valid() {
+        elect(3, Reason.SWITCHOVER, 0);
+        elect(2, Reason.SWITCHOVER, 0);
+        servers.state = servers.state.withOutage(1000);
+        elect(3, Reason.FORCED, Promotion.UNKNOWN);
+        assertEquals(401, SlotValidity.firstValidLocal(servers.state, 3));
+    }
+
+    @Test
     void when_the_data_is_restored_then_the_earlier_slots_end() {
         elect(3, Reason.RESTORED, Promotion.UNCOUNTABLE);
         assertEquals(401, firstValid());

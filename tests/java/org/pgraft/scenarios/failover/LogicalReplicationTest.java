@@ -2,6 +2,7 @@ package org.pgraft.scenarios.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 import static org.pgraft.scenarios.Step.inBackground;
@@ -10,6 +11,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
@@ -170,13 +172,17 @@ final class LogicalReplicationTest extends ClusterTest {
         }
     }
 
-    /** Follows the guide. */
-    private static void synchronizeAgain(
-            FailoverCluster cluster, TestNode subscriber, TestNode withSlot, String options) throws Exception {
+    private static void unsubscribe(TestNode subscriber) throws Exception {
         subscriber.rows("ALTER SUBSCRIPTION orders DISABLE");
         subscriber.rows("ALTER SUBSCRIPTION orders SET (slot_name = NONE)");
         subscriber.rows("DROP SUBSCRIPTION orders");
         subscriber.rows("TRUNCATE load");
+    }
+
+    /** Follows the guide. */
+    private static void synchronizeAgain(
+            FailoverCluster cluster, TestNode subscriber, TestNode withSlot, String options) throws Exception {
+        unsubscribe(subscriber);
         withSlot.rows("SELECT pg_drop_replication_slot('orders')");
         subscribe(subscriber, cluster, options);
         cluster.primary().rows("INSERT INTO load VALUES (0)");
@@ -338,6 +344,32 @@ final class LogicalReplicationTest extends ClusterTest {
         cluster.successorOf(lost);
 
         assertErrorAndRemedy(cluster, subscriber, "WITH (failover = true)");
+    }
+
+    /** Without the option failover, a subscriber receives commits before any standby has them. */
+    @Test
+    @Tag("long")
+    void when_a_former_primary_takes_over_with_a_leftover_slot_then_the_subscriber_gets_an_error() throws Exception {
+        FailoverCluster cluster = publishers(0, Map.of("pgraft.standby_timeout", "1h"));
+        TestNode subscriber = subscriber(cluster, "");
+        TestNode first = cluster.primary();
+        cluster.awaitRecordedQuorum();
+        Tool.through(cluster.nodes()).text("switchover", "--accept-slot-loss");
+        TestNode second = cluster.primary();
+        unsubscribe(subscriber);
+        subscribe(subscriber, cluster, "");
+        cluster.awaitRecordedQuorum();
+
+        PausedReceivers receivers = PausedReceivers.of(cluster);
+        Future<Void> unconfirmed = inBackground(() -> publishMuch(second, subscriber));
+        Await.until("the subscriber has the rows", () -> subscriber.number("SELECT count(*) FROM load") > 0);
+        cluster.kill(second);
+        assertThrows(ExecutionException.class, unconfirmed::get);
+        receivers.end();
+        cluster.successorOf(second);
+        cluster.makePrimary(first);
+
+        assertErrorAndRemedy(cluster, subscriber, "");
     }
 
     /** Otherwise, the subscriber could be ahead of the next primary, and would miss changes. */
