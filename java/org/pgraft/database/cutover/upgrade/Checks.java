@@ -136,7 +136,8 @@ record Checks(Job job, NewRelease next) {
             job.error(
                     "the subscriber of replication slot \"" + slot + "\" confirms too rarely or too late, and"
                             + " pg_upgrade fails if the slot has unread WAL",
-                    "Let it confirm its position each second, also without changes, or drop the slot.");
+                    "Let it confirm its position each second, also without changes, or drop the slot. For"
+                            + " pg_recvlogical, use the options -F 1 -s 1.");
         }
         for (String origin : server.rows("SELECT roname FROM pg_replication_origin WHERE roname !~ '^pg_'")) {
             job.error(
