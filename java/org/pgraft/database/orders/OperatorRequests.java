@@ -469,7 +469,7 @@ public final class OperatorRequests {
                             : "These members do not respond: " + missing + ".",
                     missing.isEmpty() ? "Add a third member, which can be a witness." : "Start them first.");
         }
-        SlotLoss.checkRestart(pendingOnly, acceptSlotLoss, state, cluster);
+        SlotLoss.checkRestart(pendingOnly, acceptSlotLoss, state, cluster, voters);
         return state.orders()
                 .withRestart(RollingRestart.begin(state.version() + 1, pendingOnly, running)
                         .withSlotLoss(acceptSlotLoss));

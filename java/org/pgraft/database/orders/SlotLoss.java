@@ -1,5 +1,7 @@
 package org.pgraft.database.orders;
 
+import java.util.List;
+import java.util.Set;
 import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
@@ -16,20 +18,29 @@ import org.pgraft.node.protocol.SqlState;
  */
 public record SlotLoss(ServerReport primary, String command, boolean accepted) {
     /**
-     * Refuses a rolling restart that could not end. The restart itself waits for copies, because the standbys can need
-     * their new settings first.
+     * Refuses a rolling restart that could not end. The restart itself waits for copies. A standby with a pending
+     * change may copy slots after its own restart.
      */
-    static void checkRestart(boolean pendingOnly, boolean accepted, FailoverState state, Cluster cluster)
+    static void checkRestart(
+            boolean pendingOnly, boolean accepted, FailoverState state, Cluster cluster, Set<Integer> voters)
             throws PgraftException {
         final ServerReport primary = cluster.reports().get(state.primary());
-        final boolean restarts = !pendingOnly || primary.columns().lines().anyMatch("restart=pending"::equals);
-        final boolean replaceable = cluster.reports().values().stream()
-                .anyMatch(server ->
-                        server.node() != primary.node() && server.member().priority() > 0);
-        if (restarts && replaceable) {
-            new SlotLoss(primary, pendingOnly ? "pgraft restart --pending" : "pgraft restart", accepted)
-                    .requireCopyable();
+        final List<ServerReport> successors = cluster.reports().values().stream()
+                .filter(server -> server.node() != primary.node() && voters.contains(server.node()))
+                .filter(server -> server.member().priority() > 0)
+                .toList();
+        if (accepted || successors.isEmpty() || (pendingOnly && !isPending(primary))) {
+            return;
         }
+        final SlotLoss loss = new SlotLoss(primary, pendingOnly ? "pgraft restart --pending" : "pgraft restart", false);
+        loss.requireCopyable();
+        if (successors.stream().noneMatch(next -> isPending(next) || next.slots().canReplace(primary.slots()))) {
+            throw loss.notCopied("the standbys copy no replication slots");
+        }
+    }
+
+    private static boolean isPending(ServerReport server) {
+        return server.columns().lines().anyMatch("restart=pending"::equals);
     }
 
     private void requireCopyable() throws PgraftException {
@@ -56,18 +67,22 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
             return;
         }
         if (!copies.copying()) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
-                    "server \"" + name + "\" copies no replication slots",
-                    "The primary has logical slots with the option failover.",
-                    hint("Set wal_level = logical, remove your own values of hot_standby_feedback and"
-                            + " sync_replication_slots, and run pgraft restart --pending."));
+            throw notCopied("server \"" + name + "\" copies no replication slots");
         }
         throw new PgraftException(
                 SqlState.NOT_ACCEPTED,
                 "the copies of the replication slots on server \"" + name + "\" are not ready",
-                "A copy gets ready when the subscriber has confirmed newer WAL.",
+                "A copy gets ready when the subscriber has copied its tables, and has confirmed newer WAL.",
                 hint("Start the subscribers, run SELECT pg_log_standby_snapshot() on the primary, and retry."));
+    }
+
+    private PgraftException notCopied(String message) {
+        return new PgraftException(
+                SqlState.WRONG_STATE,
+                message,
+                "The primary has logical slots with the option failover.",
+                hint("Set wal_level = logical, remove your own values of hot_standby_feedback and"
+                        + " sync_replication_slots, and run pgraft restart --pending."));
     }
 
     private String hint(String remedy) {

@@ -23,6 +23,11 @@ public record LogicalSlots(int failover, long digest, int local, String firstLoc
         return primary.local == 0 && hasCopiesOf(primary);
     }
 
+    /** Whether this standby {@link #replaces} the primary now, or when its copies are ready. */
+    public boolean canReplace(LogicalSlots primary) {
+        return primary.local == 0 && (copying || hasCopiesOf(primary));
+    }
+
     /**
      * How many subscribers continue if this server is elected.
      *

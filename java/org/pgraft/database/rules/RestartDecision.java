@@ -207,6 +207,10 @@ public record RestartDecision(
         if (candidates.isEmpty()) {
             return Step.propose(take(Method.IN_PLACE));
         }
+        if (!order().acceptSlotLoss() && candidates.stream().allMatch(this::wouldLoseSlots)) {
+            // Waiting does not help. The next order is refused, with the remedy.
+            return propose(order().canceled());
+        }
         final List<Integer> ready =
                 candidates.stream().filter(this::canTakeOver).toList();
         final List<Integer> withSlots = ready.stream()
@@ -233,6 +237,10 @@ public record RestartDecision(
                         ready.isEmpty()
                                 ? "a standby that can take over"
                                 : "a standby that has the locales and libraries of the databases"));
+    }
+
+    private boolean wouldLoseSlots(int node) {
+        return seen.servers().containsKey(node) && !slots(node).canReplace(own.slots());
     }
 
     private LogicalSlots slots(int node) {

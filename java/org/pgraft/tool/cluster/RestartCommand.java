@@ -121,7 +121,7 @@ public final class RestartCommand implements Action {
             throw ToolException.failed(
                             "the rolling restart has ended without " + String.join(", ", missing),
                             "Check the servers with pgraft status, and repeat the command.")
-                    .withDetail("It was canceled, or failover was paused.");
+                    .withDetail("It was canceled, failover was paused, or no standby can keep the logical slots.");
         }
         final List<String> pending = after.withRestart(Restart.PENDING);
         if (!pending.isEmpty()) {

@@ -82,8 +82,33 @@ final class SlotLossTest extends PrimaryDecisionFixture {
 
     /** As on PostgreSQL 19 with wal_level = replica. */
     @Test
-    void when_the_standby_copies_no_slots_then_a_switchover_does_not_wait_but_a_restart_can_change_that()
-            throws Exception {
+    void when_no_standby_copies_slots_then_a_restart_is_refused_unless_it_can_change_that() throws Exception {
+        has(1, READY, 100);
+        has(2, LogicalSlots.NONE, 100);
+        has(3, LogicalSlots.NONE, 100);
+
+        final Failure refusal = refusal(Kind.RESTART, "");
+        assertEquals(SqlState.WRONG_STATE, refusal.sqlState());
+        assertTrue(refusal.hint().startsWith("Set wal_level = logical"), refusal.hint());
+        assertTrue(refusal.hint().endsWith("run pgraft restart --accept-slot-loss."), refusal.hint());
+        assertTrue(order(Kind.RESTART, "", true).orders().restart().isActive());
+
+        reports.replaceAll((node, server) -> server.withColumn("restart", "pending"));
+        assertTrue(order(Kind.RESTART_PENDING, "", false).orders().restart().isActive());
+    }
+
+    /** The primary then restarts in place. */
+    @Test
+    void when_only_servers_without_a_vote_remain_then_the_slots_are_no_obstacle_for_a_restart() throws Exception {
+        has(1, LOCAL, 100);
+        assertTrue(requests.check(new Order(Kind.RESTART, "", false), state, cluster(), Set.of(1))
+                .orders()
+                .restart()
+                .isActive());
+    }
+
+    @Test
+    void when_one_standby_copies_no_slots_then_a_switchover_to_it_is_refused_but_no_restart() throws Exception {
         has(1, READY, 100);
         has(2, LogicalSlots.NONE, 100);
 
@@ -117,13 +142,36 @@ final class SlotLossTest extends PrimaryDecisionFixture {
     }
 
     @Test
-    void when_a_slot_is_created_during_a_restart_then_the_primary_waits_until_the_loss_is_accepted() throws Exception {
+    void when_the_loss_is_accepted_during_a_restart_then_the_primary_no_longer_waits() throws Exception {
+        has(1, READY, 100);
         restartStandbys();
-        has(1, LOCAL, 100);
         assertTrue(stepOfPrimary().waitsFor().endsWith("run pgraft restart --accept-slot-loss"));
 
         state = state.withOrders(order(Kind.RESTART, "", true).orders());
         assertEquals(2, stepOfPrimary().change().orElseThrow().successor());
+    }
+
+    @Test
+    void when_a_slot_is_created_during_a_restart_and_cannot_be_copied_then_the_restart_ends() {
+        restartStandbys();
+        has(1, LOCAL, 100);
+        assertEndsAndIsRefused();
+    }
+
+    @Test
+    void when_the_standbys_copy_no_slots_after_their_restart_then_the_restart_ends() {
+        restartStandbys();
+        has(1, READY, 100);
+        has(2, LogicalSlots.NONE, 100);
+        has(3, LogicalSlots.NONE, 100);
+        assertEndsAndIsRefused();
+    }
+
+    private void assertEndsAndIsRefused() {
+        state = state.withOrders(stepOfPrimary().change().orElseThrow());
+        assertEquals(0, state.orders().successor());
+        assertEquals("canceled", state.orders().restart().resultWord(1));
+        assertEquals(SqlState.WRONG_STATE, refusal(Kind.RESTART, "").sqlState());
     }
 
     private void restartStandbys() {

@@ -237,6 +237,7 @@ final class LogicalReplicationTest extends ClusterTest {
         Tool tool = Tool.through(cluster.nodes());
         TestNode old = cluster.primary();
         assertRefused(tool, "copies no replication slots", "switchover");
+        assertRefused(tool, "copy no replication slots", "restart");
         assertContains(
                 tool.run("doctor").text(), "copies no replication slots", "your own values of hot_standby_feedback");
 
