@@ -20,7 +20,12 @@ public sealed interface AdminRequest extends Request {
      *
      * @param founder the name of the member that continues; empty to change nothing
      */
-    record Recover(String founder) implements AdminRequest {}
+    record Recover(String founder) implements AdminRequest {
+        /** The binary format. */
+        public ByteBuffer encode() {
+            return Requests.header(op()).text(founder).done();
+        }
+    }
 
     /** Adds a member. Body: node (4), host, port (4). */
     record AddNode(int node, String host, int port) implements AdminRequest {}

@@ -59,6 +59,15 @@ public sealed interface FailoverRequest extends Request {
             }
             return new Order(Kind.values()[kind], in.text(), in.flag());
         }
+
+        /** The binary format. */
+        public ByteBuffer encode() {
+            return Requests.header(op())
+                    .u8(kind.ordinal())
+                    .text(server)
+                    .flag(acceptLoss)
+                    .done();
+        }
     }
 
     /** Describes the last cutover. Response: a {@link Row} for it, then one for each finding. */

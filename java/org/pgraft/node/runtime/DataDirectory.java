@@ -35,7 +35,7 @@ public record DataDirectory(Path root) {
         return root.resolve("staging");
     }
 
-    /** The requests of {@code pgraft recover}. */
+    /** See {@link RecoveryRequest}. */
     public Path requests() {
         return RecoveryRequest.folderIn(root);
     }

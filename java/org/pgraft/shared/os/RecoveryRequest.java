@@ -18,8 +18,8 @@ import java.util.Properties;
 import java.util.UUID;
 
 /**
- * A request of {@code pgraft recover} to the engine of its machine. It is a file, because the server may accept no
- * session. Only the user of the server can access its folder in the pgraft directory.
+ * A request of {@code pgraft recover} or {@code pgraft failover} to the engine of its machine. It is a file, because
+ * the server may accept no session. Only the user of the server can access its folder in the pgraft directory.
  *
  * <p>The name of the file shows how far the request is: {@code ID.sent}, {@code ID.taken}, {@code ID.answered}. The
  * tool holds a lock on the file while it waits. So the engine takes no request of a command that has ended. Nothing is
@@ -33,6 +33,26 @@ public record RecoveryRequest(Path folder, String id) {
     private static final String TAKEN = ".taken";
     private static final String ANSWERED = ".answered";
     private static final String DRAFT = ".new";
+
+    /**
+     * What the operator orders.
+     *
+     * @param server the next primary. For a recovery, an empty name changes nothing
+     * @param failover whether it is a failover, and not a recovery. Only a failover has the other options
+     */
+    public record Order(String server, boolean failover, boolean acceptDataLoss, boolean force) {
+        private String encode() {
+            return failover + " " + acceptDataLoss + " " + force + " " + server;
+        }
+
+        private static Order decode(String text) throws IOException {
+            final String[] words = text.split(" ", 4);
+            if (words.length < 4) {
+                throw new IOException("the request is malformed");
+            }
+            return new Order(words[3], words[0].equals("true"), words[1].equals("true"), words[2].equals("true"));
+        }
+    }
 
     /** The folder for requests. */
     public static Path folderIn(Path pgraftDirectory) {
@@ -50,16 +70,12 @@ public record RecoveryRequest(Path folder, String id) {
         return new RecoveryRequest(folder, UUID.randomUUID().toString());
     }
 
-    /**
-     * Sends the request. It is valid until the caller closes the result.
-     *
-     * @param founder the member that the operator has accepted; empty to change nothing
-     */
-    public FileChannel send(String founder) throws IOException {
+    /** Sends the request. It is valid until the caller closes the result. */
+    public FileChannel send(Order order) throws IOException {
         final FileChannel out = FileChannel.open(file(DRAFT), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
         try {
             out.lock();
-            DurableFile.writeAll(out, ByteBuffer.wrap(founder.getBytes(StandardCharsets.UTF_8)));
+            DurableFile.writeAll(out, ByteBuffer.wrap(order.encode().getBytes(StandardCharsets.UTF_8)));
             Files.move(file(DRAFT), file(SENT), StandardCopyOption.ATOMIC_MOVE);
             return out;
         } catch (IOException e) {
@@ -118,8 +134,8 @@ public record RecoveryRequest(Path folder, String id) {
         }
     }
 
-    /** Returns the founder; empty if the command no longer waits. */
-    public Optional<String> take() throws IOException {
+    /** Empty if the command no longer waits. */
+    public Optional<Order> take() throws IOException {
         try (FileChannel in = FileChannel.open(file(SENT), StandardOpenOption.READ)) {
             if (in.tryLock(0, Long.MAX_VALUE, true) != null) {
                 withdraw();
@@ -129,7 +145,7 @@ public record RecoveryRequest(Path folder, String id) {
         } catch (NoSuchFileException withdrawn) {
             return Optional.empty();
         }
-        return Optional.of(Files.readString(file(TAKEN)));
+        return Optional.of(Order.decode(Files.readString(file(TAKEN))));
     }
 
     /** Ends the request, also if the response cannot be written. See {@link #response}. */

@@ -8,6 +8,7 @@ import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -41,33 +42,62 @@ public final class FailoverCommand implements Action {
             description = "With --accept-data-loss: continue although another member or the WAL archive has more WAL.")
     private boolean force;
 
+    /** Sends the order once, and returns the name of the server. */
+    private interface Order {
+        String send() throws IOException, InterruptedException;
+    }
+
     @Override
     public void run(Output out) throws IOException, InterruptedException {
+        final Progress progress = Progress.through(target.sessions(), out);
+        final String primary = order(progress);
+        progress.awaitPrimary(primary, limit.or(TimeLimit.CHANGE), "Check the states with pgraft status.");
+        out.field("primary", primary);
+    }
+
+    private String order(Progress progress) throws IOException, InterruptedException {
         final Member member;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
+        } catch (ToolException e) {
+            // A standby can refuse all logins until it is promoted.
+            if (!e.isTemporary()) {
+                throw e;
+            }
+            final LocalEngine engine = LocalEngine.of(target).orElseThrow(() -> LocalEngine.explained(e, target));
+            return repeat(() -> send(engine));
         }
-        final Progress progress = Progress.through(target.sessions(), out);
         try {
             // If the lease is still valid afterwards, the leader refuses the order and explains why.
             progress.await(limit.or(LEASE_LIMIT), Members::oldLeaseHasExpired);
         } catch (ToolException e) {
             throw Members.noLeader().withDetail(e.detail());
         }
-        if (!progress.servers().isPrimary(member.name())) {
-            order(member);
+        return progress.servers().isPrimary(member.name()) ? member.name() : repeat(() -> send(member));
+    }
+
+    private String send(Member member) throws IOException, InterruptedException {
+        try (Session session = target.connect()) {
+            session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force);
+            return member.name();
         }
-        progress.awaitPrimary(member.name(), limit.or(TimeLimit.CHANGE), "Check the states with pgraft status.");
-        out.field("primary", member.name());
+    }
+
+    private String send(LocalEngine engine) throws IOException, InterruptedException {
+        final Row accepted = engine.failover(name, acceptDataLoss, force);
+        if (!accepted.text("warning").isEmpty()) {
+            Output.warn(accepted.text("warning"));
+        }
+        // The leader calls a member without a name by its id.
+        return accepted.text("name").replaceFirst("^\\d+$", "n$0");
     }
 
     /** The order is not accepted until all copies are known. One with an unknown outcome is not repeated. */
-    private void order(Member member) throws IOException, InterruptedException {
+    private String repeat(Order order) throws IOException, InterruptedException {
         final long deadline = System.nanoTime() + limit.or(ARCHIVE_LIMIT).toNanos();
         while (true) {
-            try (Session session = target.connect()) {
-                session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force);
-                return;
+            try {
+                return order.send();
             } catch (ToolException e) {
                 if (e.status() != ExitStatus.NOT_ACCEPTED || System.nanoTime() - deadline > 0) {
                     throw e;

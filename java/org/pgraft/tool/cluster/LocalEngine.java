@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.Properties;
 import java.util.stream.IntStream;
 import org.pgraft.shared.os.RecoveryRequest;
+import org.pgraft.shared.os.RecoveryRequest.Order;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
@@ -43,14 +44,34 @@ record LocalEngine(LocalServer server, Path folder) {
         }
     }
 
+    /** Adds the way without a session to the error of a login. After a restart, a standby can refuse all logins. */
+    static ToolException explained(ToolException error, Target target) {
+        if (error.isTemporary() && target.isWitness()) {
+            return error.withHint("Run this command on a survivor that is not a witness.");
+        }
+        return error.isTemporary() && error.sqlState() == null && target.isRemote()
+                ? error.withHint("Run this command on the machine of a survivor, as root or as the user of the server,"
+                        + " without --dsn. It then needs no session.")
+                : error;
+    }
+
+    /** As {@code pgraft_failover()}. The row has the name of the server, and a warning, which can be empty. */
+    Row failover(String name, boolean acceptDataLoss, boolean force) throws IOException, InterruptedException {
+        return call(new Order(name, true, acceptDataLoss, force)).get(0);
+    }
+
     /**
      * Returns the rows of {@code pgraft_survivors()}, with texts as values.
      *
      * @param founder as for {@code pgraft_recover()}; empty to change nothing
      */
     List<Row> recover(String founder) throws IOException, InterruptedException {
+        return call(new Order(founder, false, false, false));
+    }
+
+    private List<Row> call(Order order) throws IOException, InterruptedException {
         final RecoveryRequest request = RecoveryRequest.create(folder);
-        final FileChannel lock = request.send(founder);
+        final FileChannel lock = request.send(order);
         try (lock) {
             if (!Wait.until(START_LIMIT, () -> !request.isSent()) && request.withdraw()) {
                 throw ToolException.notAccepted(

@@ -68,19 +68,8 @@ public final class RecoverCommand implements Action {
         try (Session session = target.connect()) {
             return session.unfenced().limit(RecoveryRequest.LIMIT).rows("SELECT * FROM pgraft_survivors()");
         } catch (ToolException e) {
-            throw explained(e);
+            throw LocalEngine.explained(e, target);
         }
-    }
-
-    /** A standby keeps the locks of its lost primary until it is promoted. After a restart, it can refuse logins. */
-    private ToolException explained(ToolException error) {
-        if (error.isTemporary() && target.isWitness()) {
-            return error.withHint("Run this command on a survivor that is not a witness.");
-        }
-        return error.isTemporary() && error.sqlState() == null && target.isRemote()
-                ? error.withHint("Run this command on the machine of a survivor, as root or as the user of the server,"
-                        + " without --dsn. It then needs no session.")
-                : error;
     }
 
     private Optional<String> lastCommit() throws IOException, InterruptedException {

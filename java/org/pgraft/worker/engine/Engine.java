@@ -73,7 +73,6 @@ import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.TlsAcceptor;
 import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.DirectorySync;
-import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.worker.repair.LocalRequests;
@@ -245,10 +244,9 @@ public final class Engine {
             stop();
             throw StartFailure.of(e, settings, files.root());
         }
-        final long limitNanos = RecoveryRequest.LIMIT.toNanos();
         new LocalRequests(
                         files.requests(),
-                        founder -> recover(founder, host.clock().nanos() + limitNanos))
+                        (request, limit) -> submit(request, host.clock().nanos() + limit.toNanos()))
                 .begin(threads.slow());
         host.wakeWorker().run();
     }
@@ -431,16 +429,13 @@ public final class Engine {
 
     private CompletableFuture<ByteBuffer> recover(ByteBuffer request, long deadlineNanos) {
         try {
-            return recover(((AdminRequest.Recover) Requests.decode(request)).founder(), deadlineNanos);
+            final String founder = ((AdminRequest.Recover) Requests.decode(request)).founder();
+            return run.isMember()
+                    ? run.repair().recovery().recover(founder, deadlineNanos)
+                    : Responses.failed(Errors.notInitialized());
         } catch (PgraftException e) {
             return Responses.failed(e.failure());
         }
-    }
-
-    private CompletableFuture<ByteBuffer> recover(String founder, long deadlineNanos) {
-        return run.isMember()
-                ? run.repair().recovery().recover(founder, deadlineNanos)
-                : Responses.failed(Errors.notInitialized());
     }
 
     /** See {@link RepairMessages#secondCluster}. */

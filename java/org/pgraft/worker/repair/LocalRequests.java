@@ -4,39 +4,48 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import org.pgraft.node.protocol.AdminRequest;
+import org.pgraft.node.protocol.FailoverRequest;
+import org.pgraft.node.protocol.FailoverRequest.Kind;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.WireReader;
 import org.pgraft.shared.os.RecoveryRequest;
+import org.pgraft.shared.os.RecoveryRequest.Order;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * Answers each {@link RecoveryRequest} of the tool on this machine.
  *
- * <p>Threads: the scheduler looks for requests. The thread of the recovery writes the response.
+ * <p>Threads: the scheduler looks for requests. The thread that completes a request writes the response.
  */
 public final class LocalRequests {
     private static final Logger LOG = LoggerFactory.getLogger(LocalRequests.class);
 
+    /** An order must not take effect long after the operator has interrupted the command. */
+    private static final Duration FAILOVER_LIMIT = Duration.ofSeconds(10);
+
     private final Path folder;
-    private final Function<String, CompletableFuture<ByteBuffer>> recover;
+    private final BiFunction<ByteBuffer, Duration, CompletableFuture<ByteBuffer>> engine;
 
     /** Whether the last round has failed. */
     private boolean failing;
 
-    /** @param recover returns the response for the name of a founder, as to a session */
-    public LocalRequests(Path folder, Function<String, CompletableFuture<ByteBuffer>> recover) {
+    /** @param engine carries out a request within a time limit, as for a session */
+    public LocalRequests(Path folder, BiFunction<ByteBuffer, Duration, CompletableFuture<ByteBuffer>> engine) {
         this.folder = folder;
-        this.recover = recover;
+        this.engine = engine;
     }
 
     /** Looks for requests once per second. */
@@ -47,21 +56,40 @@ public final class LocalRequests {
     private void round() {
         try {
             for (RecoveryRequest request : RecoveryRequest.sent(folder)) {
-                request.take().map(recover).ifPresent(result -> result.thenAccept(found -> answer(request, found)));
+                request.take().ifPresent(order -> submit(order).thenAccept(found -> answer(request, order, found)));
             }
             failing = false;
         } catch (IOException | UncheckedIOException e) {
             if (!failing) {
-                LOG.warn("could not read the requests of pgraft recover: {}", e.toString());
+                LOG.warn("could not read the requests of the program pgraft: {}", e.toString());
             }
             failing = true;
         }
     }
 
-    private static void answer(RecoveryRequest request, ByteBuffer response) {
+    private CompletableFuture<ByteBuffer> submit(Order order) {
+        if (!order.failover()) {
+            return engine.apply(new AdminRequest.Recover(order.server()).encode(), RecoveryRequest.LIMIT);
+        }
+        final Kind kind = order.force() ? Kind.FORCE_FAILOVER : Kind.FAILOVER;
+        return engine.apply(
+                new FailoverRequest.Order(kind, order.server(), order.acceptDataLoss()).encode(), FAILOVER_LIMIT);
+    }
+
+    /** For a failover, see {@link FailoverRequest.Order}. */
+    private static List<Map<String, String>> rows(Order order, ByteBuffer response) throws PgraftException {
+        if (!order.failover()) {
+            return Row.decodeAll(response);
+        }
+        final WireReader in = new WireReader(Responses.body(response), "response");
+        in.flag();
+        return List.of(Map.of("name", in.text(), "warning", in.text()));
+    }
+
+    private static void answer(RecoveryRequest request, Order order, ByteBuffer response) {
         final Properties fields = new Properties();
         try {
-            final List<Map<String, String>> rows = Row.decodeAll(Responses.require(response));
+            final List<Map<String, String>> rows = rows(order, Responses.require(response));
             fields.setProperty("rows", Integer.toString(rows.size()));
             for (int row = 0; row < rows.size(); row++) {
                 final String prefix = row + ".";
@@ -77,7 +105,7 @@ public final class LocalRequests {
         try {
             request.answer(fields);
         } catch (IOException e) {
-            LOG.warn("could not answer pgraft recover: {}", e.toString());
+            LOG.warn("could not answer the program pgraft: {}", e.toString());
         }
     }
 }

@@ -13,7 +13,7 @@ final class RecoveryRequestTest {
     @Test
     void when_the_command_has_ended_then_a_later_engine_drops_its_order(@TempDir Path folder) throws IOException {
         final RecoveryRequest request = RecoveryRequest.create(folder);
-        request.send("n2").close();
+        request.send(new RecoveryRequest.Order("n2", false, false, false)).close();
         RecoveryRequest.forgetTaken(folder);
 
         assertEquals(List.of(request), RecoveryRequest.sent(folder));
