@@ -236,7 +236,7 @@ $$),
            (current_setting('archive_mode') <> 'off'
                 AND NOT EXISTS (SELECT FROM pg_file_settings WHERE name = 'restore_command' AND setting <> ''),
             'without restore_command, a new primary can use a timeline that the archive already has',
-            'Set it to the command that copies a file from the archive. It is only used to look for timelines.')
+            'Set it to the command that copies a file from the archive. pgraft also asks it for lost commits.')
            ) rules(found, problem, hint)
      WHERE found
 $$),

@@ -91,6 +91,7 @@ pgraft_engine_settings(void)
 	lines = add_text(lines, "server_authorities", tls_file("ssl_ca_file"));
 	lines = add_text(lines, "server_crl_file", tls_file("ssl_crl_file"));
 	lines = add_text(lines, "server_crl_dir", tls_file("ssl_crl_dir"));
+	lines = add_text(lines, "server_archives", XLogArchivingActive() ? "on" : "off");
 	lines = add_text(lines, "restore_command",
 					 pgraft_failover_enabled && XLogArchivingActive() ? pgraft_config_restore_command() : "");
 	if (pgraft_failover_enabled)

@@ -60,7 +60,7 @@ public final class ArchiveSearch {
     public static ArchivedWal after(
             WalEnd end, FailoverState state, boolean current, ArchiveReader archive, Duration limit) {
         if (archive.text().isEmpty()) {
-            return ArchivedWal.NOTHING;
+            return ArchivedWal.SILENT;
         }
         final ArchiveSearch search = new ArchiveSearch(archive, state, end);
         final Thread thread = EngineThreads.daemon("pgraft-archive-search", () -> search.run(current));

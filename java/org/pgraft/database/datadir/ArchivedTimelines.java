@@ -48,6 +48,7 @@ public final class ArchivedTimelines implements AutoCloseable {
             Pattern.compile("\\s*\\d+\\s+[0-9A-Fa-f]+/[0-9A-Fa-f]+\\s.*", Pattern.DOTALL);
 
     private final Path data;
+    private final boolean archives;
     private final ExecutorService thread = EngineThreads.single("pgraft-archive");
     private volatile String command;
     private volatile long latest;
@@ -68,10 +69,12 @@ public final class ArchivedTimelines implements AutoCloseable {
 
     /**
      * @param data the data directory of the server
+     * @param archives whether there is a WAL archive
      * @param command {@code restore_command}; empty if there is none
      */
-    public ArchivedTimelines(Path data, String command) {
+    public ArchivedTimelines(Path data, boolean archives, String command) {
         this.data = data;
+        this.archives = archives;
         this.command = command;
     }
 
@@ -157,8 +160,11 @@ public final class ArchivedTimelines implements AutoCloseable {
      * @param served whether a primary serves clients
      */
     public ArchivedWal ahead(ServerReport own, FailoverState state, boolean served, long nowNanos) {
-        if (command.isEmpty() || state.epoch() == 0 || own.member().isWitness()) {
+        if (!archives || state.epoch() == 0 || own.member().isWitness()) {
             return ArchivedWal.NOTHING;
+        }
+        if (command.isEmpty()) {
+            return ArchivedWal.SILENT;
         }
         if (served || state.orders().cutover().phase().isFrozen() || aheadEpoch != state.lastEpoch()) {
             ahead = new AtomicReference<>(ArchivedWal.ASKING);

@@ -142,7 +142,8 @@ public record Survivors(
 
     private String risks(Survivor founder) {
         final String archive = founder.archived().kind() == ArchivedWal.Kind.SILENT
-                ? "the WAL archive has not answered, and may have more WAL"
+                ? "the WAL archive has not answered, and may have more WAL. Check restore_command there, and repeat"
+                        + " the command"
                 : founder.archived()
                         .ahead(names.apply(founder.node()))
                         .map(Obstacle::text)

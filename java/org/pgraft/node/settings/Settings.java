@@ -242,6 +242,11 @@ public final class Settings {
         return raw.integer("max_processes");
     }
 
+    /** Whether {@code archive_mode} is on. It changes only at a restart. */
+    public boolean archivesWal() {
+        return raw.on("server_archives");
+    }
+
     /**
      * PostgreSQL's {@code restore_command} in the configuration files; empty if it is not set, or if WAL is not
      * archived.

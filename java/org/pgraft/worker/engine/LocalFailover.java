@@ -95,7 +95,8 @@ record LocalFailover(
                 new StandbyBackup(config),
                 () -> new ServerRebuild.Options(
                         config.settings().copyRate(), config.settings().restoreCommand()));
-        final ArchivedTimelines archive = new ArchivedTimelines(settings.pgdata(), settings.restoreCommand());
+        final ArchivedTimelines archive =
+                new ArchivedTimelines(settings.pgdata(), settings.archivesWal(), settings.restoreCommand());
         final FlushedWalFile flushed = new FlushedWalFile(settings.dataDir());
         final RestoreWatch restores = new RestoreWatch(settings.pgdata(), flushed.read(), flushed::write);
         final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);

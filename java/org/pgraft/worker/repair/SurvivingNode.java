@@ -140,6 +140,9 @@ public record SurvivingNode(
 
     @Override
     public ArchivedWal archived(WalEnd end, FailoverState state, long limitNanos) {
+        if (!settings.archivesWal()) {
+            return ArchivedWal.NOTHING;
+        }
         return ArchiveSearch.after(
                 end,
                 state,

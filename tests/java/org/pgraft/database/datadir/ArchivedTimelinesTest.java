@@ -34,7 +34,7 @@ final class ArchivedTimelinesTest {
 
     @Test
     void when_the_archive_has_later_timelines_then_the_last_one_before_a_gap_is_found() throws Exception {
-        try (ArchivedTimelines archive = new ArchivedTimelines(data, copy())) {
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, true, copy())) {
             assertFalse(archive.hasSearched());
             archive.round(9, 1);
             Await.until("the search has ended", archive::hasSearched);
@@ -50,7 +50,7 @@ final class ArchivedTimelinesTest {
 
     @Test
     void when_the_command_hangs_then_the_next_search_replaces_it() throws Exception {
-        try (ArchivedTimelines archive = new ArchivedTimelines(data, "sleep 1000; true")) {
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, true, "sleep 1000; true")) {
             archive.round(9, 1);
             archive.setCommand(copy());
             archive.round(9, 2);
@@ -62,7 +62,7 @@ final class ArchivedTimelinesTest {
     void when_the_command_succeeds_without_a_history_file_then_nothing_is_found() throws Exception {
         Path called = root.resolve("called");
         try (ArchivedTimelines archive =
-                new ArchivedTimelines(data, "echo error >" + data + "/%p; echo %f >>" + called)) {
+                new ArchivedTimelines(data, true, "echo error >" + data + "/%p; echo %f >>" + called)) {
             archive.round(9, 1);
             Await.until("the command has ended", () -> Files.exists(called) && Files.size(called) > 0);
             archive.round(9, 1 + MINUTE);

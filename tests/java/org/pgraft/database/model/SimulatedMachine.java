@@ -72,7 +72,7 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
                         this,
                         new CutoverService(cluster.rules, this, this::cancel, restarts -> {}),
                         connections,
-                        new ArchivedTimelines(NO_FILES, ""),
+                        new ArchivedTimelines(NO_FILES, false, ""),
                         new RestoreWatch(NO_FILES, flushed, known -> flushed = known),
                         new Prewarmer(0, NO_FILES, BufferPool.NONE, null, () -> 0),
                         new LastBoot(false, () -> {}),

@@ -31,6 +31,7 @@ public final class TestSettings {
             "server_crl_file=",
             "server_crl_dir=",
             "server_kept_wal=-1",
+            "server_archives=off",
             "restore_command=",
             "max_processes=256");
 
