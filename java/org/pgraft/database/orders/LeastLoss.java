@@ -25,9 +25,10 @@ import org.pgraft.database.rules.ServerReport.Role;
  * @param names the names of the nodes
  */
 public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFunction<String> names) {
-    /** The statement with which an operator accepts a loss. */
+    /** The statement with which an operator accepts a loss. A standby can refuse logins until it is promoted. */
     public static String statement(String server) {
-        return "SELECT pgraft_failover('" + server + "', accept_data_loss => true).";
+        return "SELECT pgraft_failover('" + server + "', accept_data_loss => true). If " + server
+                + " accepts no session, run pgraft failover " + server + " --accept-data-loss there.";
     }
 
     /** The server with the most WAL among those that an operator can make the primary. */
@@ -61,7 +62,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         }
         return unanswered(best, true).map(clause -> "Also, " + clause + ". ").orElse("")
                 + better.map(way -> "If the missing servers are lost for good, do not accept a loss yet: " + way.text()
-                                + " If that is impossible, pgraft failover needs --force.")
+                                + " If that is impossible, pgraft failover needs --accept-data-loss and --force.")
                         .orElseGet(() -> order.apply(name(best)));
     }
 
@@ -127,7 +128,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
                 .flatMap(node -> silence(cluster.reports().get(node)).map(why -> names.apply(node) + why).stream());
         final Stream<String> archive =
                 isAsking(target) || target.flushed().archived().kind() == ArchivedWal.Kind.SILENT
-                        ? Stream.of("the WAL archive (no answer on " + name(target) + ")")
+                        ? Stream.of("the WAL archive (check restore_command on " + name(target) + ")")
                         : Stream.empty();
         final List<String> all = Stream.concat(members, archive).toList();
         return all.isEmpty()

@@ -18,11 +18,11 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
 
     /** The answer of the archive. */
     public enum Kind {
-        /** It has no more WAL, or the server knows no archive. */
+        /** It has no more WAL, or there is no archive. */
         NOTHING,
         /** The server has no answer yet. */
         ASKING,
-        /** It has not answered in time, or delivers no file at all. */
+        /** It has not answered in time, or delivers no file at all, or {@code restore_command} is not set. */
         SILENT,
         /** It has files that continue the WAL of the server. */
         FILES,
@@ -41,7 +41,7 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
                         "the WAL archive has more WAL than " + server,
                         "To keep it, stop PostgreSQL on " + server + ", copy the files " + first + " to " + last
                                 + (timeline == 0 ? "" : " and the history files up to %08X.history".formatted(timeline))
-                                + " from the archive to its pg_wal, and start it."));
+                                + " from the archive to its pg_wal as restore_command does, and start it."));
             case DETACHED ->
                 Optional.of(new Obstacle(
                         "the WAL archive has later WAL, which " + server + " cannot replay",

@@ -171,10 +171,11 @@ final class LeastLossTest {
         servers.reports.remove(3);
         answer(ArchivedWal.SILENT);
 
-        assertTrue(doctor().contains("n3 (no answer), the WAL archive (no answer on n2)"), doctor());
+        assertTrue(doctor().contains("n3 (no answer), the WAL archive (check restore_command on n2)"), doctor());
         assertTrue(doctor().endsWith(LeastLoss.statement("n2")), doctor());
         assertEquals(
-                "these sources may have more WAL: n1 (no answer), n3 (no answer), the WAL archive (no answer on n2)",
+                "these sources may have more WAL: n1 (no answer), n3 (no answer), the WAL archive (check"
+                        + " restore_command on n2)",
                 order(Kind.FAILOVER, "n2", true).warning());
     }
 

@@ -63,7 +63,8 @@ final class NoPrimaryTest {
                         "Start PostgreSQL on n1 or n3. " + Errors.RUN_DOCTOR
                                 + " They may have commits that no other server has. If they are lost for good,"
                                 + " continue without these commits: SELECT pgraft_failover('n2', accept_data_loss =>"
-                                + " true)."),
+                                + " true). If n2 accepts no session, run pgraft failover n2 --accept-data-loss"
+                                + " there."),
                 obstacle());
         follow(obstacle().hint());
         servers.openElection();
