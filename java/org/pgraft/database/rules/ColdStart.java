@@ -22,7 +22,8 @@ public final class ColdStart {
                 .filter(server -> sites.of(server.node()).equals(state.activeSite()))
                 .map(server -> server.member().site())
                 .allMatch(voter -> voter.cold() && (voter.rebooted() || !planned));
-        if (!cold || sites.waived() || state.isRecovering()) {
+        // A cutover cannot continue before an election has begun. Until its commit, that election has no winner.
+        if (!cold || sites.waived() || state.isRecovering() || orders.cutover().phase().isFrozen()) {
             return List.of();
         }
         return sites.all().stream()

@@ -87,6 +87,20 @@ final class SitesTest extends PrimaryDecisionFixture {
         assertEquals(Cause.SITE_SILENT, decision.next(state, cluster()).cause());
     }
 
+    @Test
+    void when_the_voters_have_stopped_for_a_restore_then_it_continues_without_the_other_site() {
+        startColdWithoutSiteB(false);
+        state = state.withOrders(state.orders().with(Cutover.NONE.in(Cutover.Phase.CONVERTING)));
+
+        assertTrue(decide(), "the restore needs an open election");
+        promise();
+        assertEquals(Cause.CUTOVER, decision.next(state, cluster()).cause());
+
+        state = state.withOrders(state.orders().with(Cutover.NONE.in(Cutover.Phase.CANCELED)));
+        ALL.stream().filter(reports::containsKey).forEach(node -> reportSite(node, "a", true, false));
+        assertEquals(Cause.SITE_SILENT, decision.next(state, cluster()).cause());
+    }
+
     private void orderRestartInPlace() {
         RollingRestart restart = RollingRestart.begin(1, false, Set.of(1)).with(new Turn(1, 0, Method.IN_PLACE));
         state = state.withOrders(state.orders().withRestart(restart));
