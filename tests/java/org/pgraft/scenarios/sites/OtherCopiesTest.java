@@ -3,9 +3,11 @@ package org.pgraft.scenarios.sites;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
@@ -13,6 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.NodeHost;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
 /** Another site or the WAL archive has commits that the next primary would lack. The operator follows each hint. */
@@ -33,6 +36,11 @@ final class OtherCopiesTest extends SitesFixture {
                 "doctor says " + part,
                 () -> node.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()"),
                 hint -> hint.contains(part));
+    }
+
+    private static String awaitOutput(TestNode node, String part, String... command) throws InterruptedException {
+        return Await.value(
+                "the command says " + part, () -> Machines.run(node, command).text(), text -> text.contains(part));
     }
 
     /** The servers that are created afterwards get these settings, too. */
@@ -125,6 +133,58 @@ final class OtherCopiesTest extends SitesFixture {
     }
 
     @Test
+    void when_only_a_server_with_priority_0_has_the_last_commits_then_the_hints_make_it_the_primary() throws Exception {
+        form(2, 0);
+        TestNode n3 = joined(token);
+        n3.rows("ALTER SYSTEM SET pgraft.failover_priority = 0");
+        n3.stop("fast");
+        n3.startServer();
+        Await.until("n3 votes", () -> voters(n1).equals("n1 n2 n3"));
+        TestNode n2 = stopStandby();
+        n1.rows("INSERT INTO orders VALUES (2)");
+        awaitRows(List.of(n3), 2);
+        n1.kill();
+        n2.startServer();
+
+        String hint = awaitHint(n2, "n3 has more WAL than n2");
+        n3.rows(find("run (ALTER SYSTEM .*) on n3, and restart it", hint).group(1));
+        n3.stop("fast");
+        n3.startServer();
+        String order = find("SELECT pgraft_failover\\('n3'.*?\\)", awaitHint(n2, "pgraft_failover('n3'"))
+                .group();
+        Await.accepted("the order is accepted", () -> n2.rows(order));
+        awaitWrite(n3);
+        awaitRows(List.of(n2, n3), 2);
+    }
+
+    @Test
+    void when_only_a_backup_leads_to_the_last_commits_then_the_hint_restores_them_without_a_primary() throws Exception {
+        startArchive();
+        form(2, 0);
+        joined(token, "--witness", "--site=a");
+        TestNode n2 = stopStandby();
+        archiveRows(n1, 2);
+        loseFirstServerAndOldArchive();
+        n2.startServer();
+
+        Matcher restore = find("run pgraft restore --latest (\\S+) (\\S+)", awaitHint(n2, "cannot replay"));
+        assertRefused("lacks commits that can still be saved", n2, "failover", "n2", "--accept-data-loss");
+        pgraft(n2, "restore", "--latest", restore.group(1), restore.group(2), "--backup=" + backups, "--yes");
+        awaitRows(List.of(n2), 5);
+    }
+
+    /** Only a backup leads to the two rows that n1 archives last. */
+    private void loseFirstServerAndOldArchive() throws Exception {
+        String cleaned = n1.text("SELECT last_archived_wal FROM pg_stat_archiver");
+        backUp(n1, "monday");
+        archiveRows(n1, 2);
+        n1.kill();
+        n1.host()
+                .run("sh", "-ec", "cd $0; rm $(ls | grep -v history | sed \"/^$1\\$/q\")", archive, cleaned)
+                .orFail("rm");
+    }
+
+    @Test
     void when_only_the_archive_has_the_last_commits_then_a_forced_failover_keeps_them() throws Exception {
         startArchive();
         form(2, 0);
@@ -140,6 +200,36 @@ final class OtherCopiesTest extends SitesFixture {
         awaitHint(n2, "pgraft_failover('n2', accept_data_loss => true)");
         assertContains(pgraft(n2, "failover", "n2", "--accept-data-loss"), "may have more WAL: n1 (no answer)");
         assertEquals(3, n2.number("SELECT count(*) FROM orders"));
+    }
+
+    @Test
+    void when_the_last_server_accepts_no_session_and_lacks_restore_command_then_the_hints_work() throws Exception {
+        startArchive();
+        n1.unset("restore_command");
+        n1.reload();
+        form(2, 0);
+        TestNode witness = joined(token, "--witness", "--site=a");
+        TestNode n2 = a.get(1);
+        try (Session open = n1.connect()) {
+            overflowSavepoints(open, n2);
+            stopStandby();
+            archiveRows(n1, 2);
+            n1.kill();
+        }
+        n2.launch();
+        String first = awaitOutput(n2, "the WAL archive (check restore_command on n2)", "doctor");
+        assertContains(first, "If n2 accepts no session, run pgraft failover n2 --accept-data-loss there");
+        assertRefused("that is not a witness", witness, "failover", "n2");
+
+        n2.set("restore_command", "cp " + archive + "/%f %p");
+        n2.reload();
+        String hint = awaitOutput(n2, "the WAL archive has more WAL than n2", "doctor");
+        Matcher options = find("pgraft failover needs (\\S+) and (--\\w+)", hint);
+        assertRefused("To lose them nevertheless, add --force", n2, "failover", "n2", options.group(1));
+
+        String output = pgraft(n2, "failover", "n2", options.group(1), options.group(2));
+        assertContains(output, "n1 (no answer)", "n2 is the primary");
+        awaitRows(List.of(n2), 2);
     }
 
     private TestNode loseSiteAfterArchiving(int rows) throws Exception {
@@ -168,6 +258,66 @@ final class OtherCopiesTest extends SitesFixture {
     }
 
     @Test
+    void when_pgbackrest_is_ahead_of_the_survivor_then_its_restore_command_fetches_the_named_files() throws Exception {
+        assumeTrue(n1.host().run("sh", "-c", "command -v pgbackrest").status() == 0, "pgBackRest is not installed");
+        startArchive();
+        String program = "pgbackrest --stanza=orders --repo1-path=%1$s --lock-path=%1$s --pg1-path=$PWD "
+                .formatted(archive);
+        String login = "--pg1-user=postgres --pg1-port=%d --pg1-socket-path=%s --log-level-file=off"
+                .formatted(n1.host().serverPort(), n1.text("SHOW unix_socket_directories"));
+        n1.host()
+                .run("sh", "-ec", "cd $0; " + program + "stanza-create " + login, n1.data())
+                .orFail("pgbackrest");
+        n1.set("archive_command", program + "--compress-type=lz4 archive-push %p");
+        n1.set("restore_command", program + "archive-get %f %p");
+        n1.reload();
+        form(1, 1);
+        TestNode n2 = b.get(0);
+        awaitRows(b, 1);
+        disconnectSites();
+        archiveRows(n1, 3);
+        n1.kill();
+        awaitNoLeader(n2);
+
+        Matcher files = find("copy the files (\\w{16})(\\w+) to \\1(\\w+) ", pgraft(n2, "recover", "--dry-run"));
+        n2.stop("fast");
+        for (int i = Integer.parseInt(files.group(2), 16); i <= Integer.parseInt(files.group(3), 16); i++) {
+            String name = files.group(1) + "%08X".formatted(i);
+            n2.host()
+                    .run("sh", "-ec", "cd $0; " + program + "archive-get $1 pg_wal/$1", n2.data(), name)
+                    .orFail("pgbackrest");
+        }
+        n2.startServer();
+        awaitOutput(n2, "make n2 the primary", "recover", "--dry-run");
+        String output = pgraft(n2, "recover", "--yes");
+        assertFalse(output.contains("archive"), output);
+        awaitRows(b, 4);
+    }
+
+    @Test
+    void when_the_lost_site_has_continued_on_another_branch_then_the_hint_restores_that_branch() throws Exception {
+        startArchive();
+        form(1, 1);
+        TestNode n2 = b.get(0);
+        backUp(n1, "monday");
+        n1.rows("SELECT pg_create_restore_point('before')");
+        n1.rows("INSERT INTO orders VALUES (100)");
+        awaitRows(b, 2);
+        disconnectSites();
+        pgraft(n1, "restore", "--name=before", "--backup=" + backups, "--yes");
+        archiveRows(n1, 1);
+        n1.kill();
+        awaitNoLeader(n2);
+
+        copyFiles(n2, pgraft(n2, "recover", "--dry-run"));
+        String plan = awaitOutput(n2, "which lacks the last WAL of n2", "recover", "--dry-run");
+        pgraft(n2, "recover", "--yes");
+        String timeline = find("run pgraft restore --latest (\\S+) after", plan).group(1);
+        pgraft(n2, "restore", "--latest", timeline, "--backup=" + backups, "--yes");
+        assertEquals(3, n2.number("SELECT sum(id) FROM orders"));
+    }
+
+    @Test
     void when_the_survivor_has_missed_an_election_then_the_hints_lead_it_to_the_later_timeline() throws Exception {
         TestNode n2 = loseSiteAfterArchiving(1);
         pgraft(n1, "restart");
@@ -192,13 +342,7 @@ final class OtherCopiesTest extends SitesFixture {
     @Test
     void when_the_archive_was_cleaned_or_hangs_then_recover_says_so_and_a_restore_keeps_the_commits() throws Exception {
         TestNode n2 = loseSiteAfterArchiving(2);
-        String cleaned = n1.text("SELECT last_archived_wal FROM pg_stat_archiver");
-        backUp(n1, "monday");
-        archiveRows(n1, 2);
-        n1.kill();
-        n1.host()
-                .run("sh", "-ec", "cd $0; rm $(ls | grep -v history | sed \"/^$1\\$/q\")", archive, cleaned)
-                .orFail("rm");
+        loseFirstServerAndOldArchive();
         Matcher restore = find("pgraft restore --latest (\\S+) (\\S+)", pgraft(n2, "recover", "--dry-run"));
 
         String history = archive + "/00000003.history";

@@ -78,14 +78,7 @@ final class RecoveryTest extends SitesFixture {
         form(1, 1);
         TestNode n2 = b.get(0);
         try (Session open = n1.connect()) {
-            open.run("BEGIN");
-            for (int savepoint = 0; savepoint < 70; savepoint++) {
-                open.run("SAVEPOINT s; INSERT INTO orders VALUES (0)");
-            }
-            n1.rows("CHECKPOINT");
-            n1.rows("INSERT INTO orders VALUES (2)");
-            awaitRows(b, 2);
-            n2.rows("CHECKPOINT");
+            overflowSavepoints(open, n2);
             n1.kill();
         }
         n2.stop("fast");

@@ -9,6 +9,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
 
@@ -39,6 +40,18 @@ abstract class SitesFixture extends MachinesFixture {
 
     void disconnectSites() {
         a.forEach(node -> node.host().isolateFrom(b.stream().map(TestNode::host).toList()));
+    }
+
+    /** After its next start, the standby accepts no session until this transaction has ended. Commits a second row. */
+    void overflowSavepoints(Session open, TestNode standby) throws Exception {
+        open.run("BEGIN");
+        for (int savepoint = 0; savepoint < 70; savepoint++) {
+            open.run("SAVEPOINT s; INSERT INTO orders VALUES (0)");
+        }
+        n1.rows("CHECKPOINT");
+        n1.rows("INSERT INTO orders VALUES (2)");
+        awaitRows(List.of(standby), 2);
+        standby.rows("CHECKPOINT");
     }
 
     static void awaitNoLeader(TestNode node) throws InterruptedException {

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -95,12 +96,15 @@ final class TablespaceTest extends ClusterTest {
 
         TestNode copied = last.equals(next) ? standby : last;
         String message = "this server is a new copy of the primary";
-        long copies = copied.logged(message);
-        next.rows("SELECT pgraft_reinit(?)", copied.name());
-        Await.until("it is copied", () -> copied.logged(message) > copies);
-        cluster.assertSameData();
-        assertNoRemains(copied);
-        assertEquals("1000", copied.text("SELECT count(*) FROM item"));
+        for (boolean deleteFirst : List.of(false, true)) {
+            long copies = copied.logged(message);
+            next.rows("SELECT pgraft_reinit(?, delete_first => ?)", copied.name(), deleteFirst);
+            Await.until("it is copied", () -> copied.logged(message) > copies);
+            cluster.assertSameData();
+            assertNoRemains(copied);
+            assertEquals("1000", copied.text("SELECT count(*) FROM item"));
+        }
+        assertEquals(1, copied.logged("creating a server without data"));
         checkMissingDisk(cluster, copied);
     }
 
