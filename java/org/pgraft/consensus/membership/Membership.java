@@ -407,7 +407,7 @@ public final class Membership {
                 .map(member -> member.removed()
                         ? done()
                         : markRemoved(new Request.NodeRemoved(id, member.host(), member.port()), timeoutNanos, done()))
-                .orElseGet(() -> refused("node " + id + " is not a member"));
+                .orElseGet(() -> failed(MembershipErrors.neverMember(id)));
     }
 
     /** Steps down. The sender then repeats the request; {@code next} shows whether something has changed. */

@@ -99,9 +99,13 @@ record MembershipErrors(NodeLabels labels) {
                         + " start it, and run the same call again.");
     }
 
+    static Failure neverMember(int node) {
+        return new Failure(SqlState.NO_SUCH_OBJECT, "node " + node + " is not a member", "", "");
+    }
+
     static Failure couldNotConnect(int node, String address, ConnectionFailure failure) {
         return new Failure(
-                SqlState.WRONG_STATE,
+                SqlState.CANNOT_CONNECT,
                 "could not connect to node " + node + " at " + address,
                 "The node was not added: " + failure.reason() + ".",
                 failure.hint()

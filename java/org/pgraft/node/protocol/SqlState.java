@@ -20,6 +20,9 @@ public final class SqlState {
     /** The request may have been executed, or may still be executed (transaction_resolution_unknown). */
     public static final String OUTCOME_UNKNOWN = "08007";
 
+    /** The leader cannot connect to a node that shall be added (sqlclient_unable_to_establish_sqlconnection). */
+    public static final String CANNOT_CONNECT = "08001";
+
     /** A message is malformed (protocol_violation). */
     public static final String PROTOCOL_VIOLATION = "08P01";
 
@@ -29,7 +32,7 @@ public final class SqlState {
     /** An argument is invalid (invalid_parameter_value). */
     public static final String BAD_ARGUMENT = "22023";
 
-    /** The lease does not exist (undefined_object). */
+    /** The lease or the member does not exist (undefined_object). */
     public static final String NO_SUCH_OBJECT = "42704";
 
     /** The state of the node or the cluster does not allow the request (object_not_in_prerequisite_state). */

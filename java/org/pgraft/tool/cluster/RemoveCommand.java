@@ -23,6 +23,8 @@ import picocli.CommandLine.Parameters;
                 + " such member, the command succeeds without a change. For a member of a site that may take over, it"
                 + " asks first.")
 public final class RemoveCommand implements Action {
+    private static final String UNDEFINED_OBJECT = "42704";
+
     @Mixin
     private Target target;
 
@@ -79,7 +81,7 @@ public final class RemoveCommand implements Action {
             remove(id, session);
         } catch (ToolException e) {
             // The id has never belonged to a member.
-            if (!e.getMessage().endsWith("is not a member")) {
+            if (!UNDEFINED_OBJECT.equals(e.sqlState())) {
                 throw e;
             }
         }

@@ -18,6 +18,7 @@ import org.pgraft.tool.sql.Session;
 
 /** Adds a configured server to its cluster: as a learner. The leader gives it a vote when it has the data. */
 record Admission(Machine machine, Service service, Node node, Primary primary, Output out) {
+    private static final String CANNOT_CONNECT = "08001";
     private static final Duration RESTART = Duration.ofSeconds(10);
 
     void run() throws IOException, InterruptedException {
@@ -121,7 +122,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         try {
             session.rows("SELECT pgraft_add_learner($1, $2, $3)", node.id(), node.host(), node.port());
         } catch (ToolException e) {
-            if (!e.getMessage().startsWith("could not connect to node")) {
+            if (!CANNOT_CONNECT.equals(e.sqlState())) {
                 throw e;
             }
             // The ports were tested before. On a busy machine, a new engine needs longer than the leader waits.

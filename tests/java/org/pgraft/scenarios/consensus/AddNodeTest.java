@@ -157,7 +157,7 @@ final class AddNodeTest extends ClusterTest {
         inject(cluster, added, worker, Fault.STOPPED);
         leader.kill();
         SQLException failure = addition.join();
-        assertTrue(List.of("55000", "08007", "PGR01").contains(failure.getSQLState()), failure::getMessage);
+        assertTrue(List.of("55000", "08007", "PGR01", "08001").contains(failure.getSQLState()), failure::getMessage);
         assertMembers(TestCluster.leaderAmong(rest), List.of(1, 2, 3));
 
         repair(cluster, added, Fault.STOPPED);

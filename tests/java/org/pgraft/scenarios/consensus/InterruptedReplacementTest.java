@@ -87,7 +87,7 @@ final class InterruptedReplacementTest extends ClusterTest {
         try (Session session = caller.connect()) {
             session.run("SET pgraft.command_timeout = '3s'");
             SQLException failure = session.failure(replacement(down, added));
-            assertEquals("55000", failure.getSQLState(), failure::getMessage);
+            assertEquals("08001", failure.getSQLState(), failure::getMessage);
             assertTrue(
                     failure.getMessage().contains("could not connect to node " + added.number()), failure::getMessage);
         }
@@ -147,7 +147,8 @@ final class InterruptedReplacementTest extends ClusterTest {
             assertTrue(call.join());
         } catch (CompletionException e) {
             SQLException failure = (SQLException) e.getCause();
-            assertTrue(List.of("08007", "PGR01", "55000").contains(failure.getSQLState()), failure::getMessage);
+            assertTrue(
+                    List.of("08007", "PGR01", "55000", "08001").contains(failure.getSQLState()), failure::getMessage);
         }
     }
 

@@ -171,7 +171,7 @@ final class ReinstalledMemberTest extends ClusterTest {
                 try {
                     session.run("SELECT " + command);
                 } catch (SQLException e) {
-                    assertTrue(List.of("08007", "55000", "PGR01").contains(e.getSQLState()), e::toString);
+                    assertTrue(List.of("08007", "55000", "PGR01", "08001").contains(e.getSQLState()), e::toString);
                 }
             }
         }

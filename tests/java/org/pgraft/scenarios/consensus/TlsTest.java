@@ -320,7 +320,7 @@ final class TlsTest extends ClusterTest {
         try (Session session = on.connect()) {
             session.run("SET pgraft.command_timeout = '3s'");
             SQLException failure = session.failure("SELECT pgraft_add_node(" + added.sqlArguments() + ")");
-            assertEquals("55000", failure.getSQLState(), failure::getMessage);
+            assertEquals("08001", failure.getSQLState(), failure::getMessage);
         }
         assertEquals(3, on.number("SELECT count(*) FROM pgraft_get_nodes()"));
     }
