@@ -34,7 +34,8 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
         }
         final SlotLoss loss = new SlotLoss(primary, pendingOnly ? "pgraft restart --pending" : "pgraft restart", false);
         loss.requireCopyable();
-        if (successors.stream().noneMatch(next -> isPending(next) || next.slots().canReplace(primary.slots()))) {
+        if (successors.stream()
+                .noneMatch(next -> isPending(next) || next.slots().canReplace(primary.slots()))) {
             throw loss.notCopied("the standbys copy no replication slots");
         }
     }

@@ -23,7 +23,10 @@ public final class ColdStart {
                 .map(server -> server.member().site())
                 .allMatch(voter -> voter.cold() && (voter.rebooted() || !planned));
         // A cutover cannot continue before an election has begun. Until its commit, that election has no winner.
-        if (!cold || sites.waived() || state.isRecovering() || orders.cutover().phase().isFrozen()) {
+        if (!cold
+                || sites.waived()
+                || state.isRecovering()
+                || orders.cutover().phase().isFrozen()) {
             return List.of();
         }
         return sites.all().stream()

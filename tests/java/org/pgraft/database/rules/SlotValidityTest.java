@@ -58,7 +58,8 @@ final class SlotValidityTest {
         servers.state = servers.state.withOutage(1000);
         assertEquals(0, SlotValidity.firstValidLocal(servers.state, 2), "it can have created slots as a standby");
 
-        servers.reports.put(3, ReportBuilder.standby(3).end(servers.state.epoch(), 900).build());
+        servers.reports.put(
+                3, ReportBuilder.standby(3).end(servers.state.epoch(), 900).build());
         elect(3, Reason.LOST, 0);
         elect(3, Reason.RESTARTED, 0);
         assertEquals(501, SlotValidity.firstValidLocal(servers.state, 3));

@@ -96,7 +96,8 @@ final class StalledStandbyTest extends PrimaryDecisionFixture {
                 .flushed(300)
                 .replay(new Replay(END, Stall.NONE))
                 .build();
-        assertFalse(decision.check(restarted, state, FlushedWal.NONE.with(3, END)).outdated());
+        assertFalse(
+                decision.check(restarted, state, FlushedWal.NONE.with(3, END)).outdated());
     }
 
     @Test

@@ -261,8 +261,8 @@ final class OtherCopiesTest extends SitesFixture {
     void when_pgbackrest_is_ahead_of_the_survivor_then_its_restore_command_fetches_the_named_files() throws Exception {
         assumeTrue(n1.host().run("sh", "-c", "command -v pgbackrest").status() == 0, "pgBackRest is not installed");
         startArchive();
-        String program = "pgbackrest --stanza=orders --repo1-path=%1$s --lock-path=%1$s --pg1-path=$PWD "
-                .formatted(archive);
+        String program =
+                "pgbackrest --stanza=orders --repo1-path=%1$s --lock-path=%1$s --pg1-path=$PWD ".formatted(archive);
         String login = "--pg1-user=postgres --pg1-port=%d --pg1-socket-path=%s --log-level-file=off"
                 .formatted(n1.host().serverPort(), n1.text("SHOW unix_socket_directories"));
         n1.host()

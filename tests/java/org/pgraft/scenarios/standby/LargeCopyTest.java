@@ -89,7 +89,8 @@ final class LargeCopyTest extends ClusterTest {
         TestNode standby = cluster.standbys().get(0);
         long copy = NewCopies.count(standby) + 1;
         cluster.stop(standby, "fast");
-        cluster.awaitQuorumOf(primary, cluster.cluster().others(primary, standby).get(0));
+        cluster.awaitQuorumOf(
+                primary, cluster.cluster().others(primary, standby).get(0));
         writeHalfOfTheLimit(primary);
         Await.accepted("the order", () -> primary.rows("SELECT pgraft_reinit(?)", standby.name()));
         cluster.start(standby);

@@ -147,7 +147,9 @@ final class ToolAsRootTest {
             shell("chmod g+rX real/n1.pgraft");
             // Without sessions, only the engine can give this answer.
             shell("cd real/n1; echo 'local all all reject' >pg_hba.conf; kill -HUP $(head -n 1 postmaster.pid)");
-            Await.until("sessions fail", () -> shell("! pgraft status --pgdata real/n1").contains("rejects"));
+            Await.until(
+                    "sessions fail",
+                    () -> shell("! pgraft status --pgdata real/n1").contains("rejects"));
             assertContains(shell("! " + recover), NOT_NEEDED);
             assertContains(shell("! runuser -u postgres -- " + recover), NOT_NEEDED);
 

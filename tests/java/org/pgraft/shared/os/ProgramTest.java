@@ -134,17 +134,19 @@ final class ProgramTest {
     void when_a_script_continues_after_its_program_was_ended_then_none_remains(String commands, @TempDir Path directory)
             throws Exception {
         final Path started = directory.resolve("started");
-        final Program script = Program.shell(
-                "hang() { sh -c 'echo $$ >> \"$0\"; exec sleep 200' \"$0\"; }; " + commands, started);
+        final Program script =
+                Program.shell("hang() { sh -c 'echo $$ >> \"$0\"; exec sleep 200' \"$0\"; }; " + commands, started);
         final Thread caller = new Thread(() -> assertThrows(InterruptedException.class, script::run));
         caller.start();
         Await.until("the program runs", () -> Files.exists(started));
         caller.interrupt();
         caller.join();
         for (String pid : Files.readAllLines(started)) {
-            Await.until(pid + " has ended", () -> ProcessHandle.of(Long.parseLong(pid))
-                    .flatMap(process -> process.info().command())
-                    .isEmpty());
+            Await.until(
+                    pid + " has ended",
+                    () -> ProcessHandle.of(Long.parseLong(pid))
+                            .flatMap(process -> process.info().command())
+                            .isEmpty());
         }
     }
 }

@@ -314,7 +314,8 @@ final class InterruptedInitTest extends EngineFixture {
         final Path identity = root.resolve("pgdata1.pgraft/identity");
         final byte[] withBoth = Files.readAllBytes(identity);
         repeat(() -> first.removeNode(2));
-        TestEngine.await("a closed log", () -> removed.engine().status().members().isEmpty());
+        TestEngine.await(
+                "a closed log", () -> removed.engine().status().members().isEmpty());
         stop(List.of(first));
 
         Files.write(identity, withBoth);
