@@ -342,7 +342,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
                 return error(roles.primary(), "is no longer the primary");
             }
             if (phase.isFrozen() && roles.needed().contains(own.node()) && own.node() != roles.primary()) {
-                // Without a primary, sessions that block replay are ended, so they are not the cause.
+                // There is no primary, so the upgrade cannot wait, whatever the cause is.
                 if (own.hangs() || (state.primary() == 0 && own.replay().stall() != Stall.NONE)) {
                     return error(own.node(), "does not replay its WAL");
                 }

@@ -14,6 +14,7 @@ import java.util.stream.IntStream;
 import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.shared.os.RecoveryRequest.Order;
 import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.LocalServer;
@@ -39,7 +40,8 @@ record LocalEngine(LocalServer server, Path folder) {
             final Path folder = RecoveryRequest.folderIn(server.get().pgraftDirectory());
             return Files.isWritable(folder) ? Optional.of(new LocalEngine(server.get(), folder)) : Optional.empty();
         } catch (ToolException e) {
-            // The configuration files are elsewhere, or have an error. A session reports what matters to it.
+            // The configuration files are elsewhere, or have an error.
+            Output.warn("this command needs a session, because it could not find the engine: " + e.getMessage());
             return Optional.empty();
         }
     }

@@ -153,6 +153,12 @@ public final class Session implements AutoCloseable {
                     "The server's transaction_timeout is too short for a login. Remove it from postgresql.conf or"
                             + " postgresql.auto.conf, and reload the server.");
         }
+        if (message.contains("not yet accepting connections")) {
+            return ToolException.notAccepted(
+                    message,
+                    "Wait, or use another server. If the primary is lost, pgraft failover and pgraft recover need no"
+                            + " session on this server's machine.");
+        }
         if (message.contains("session is read-only")) {
             return ToolException.notAccepted(
                     message,

@@ -220,6 +220,7 @@ final class OtherCopiesTest extends SitesFixture {
         String first = awaitOutput(n2, "the WAL archive (check restore_command on n2)", "doctor");
         assertContains(first, "If n2 accepts no session, run pgraft failover n2 --accept-data-loss there");
         assertRefused("that is not a witness", witness, "failover", "n2");
+        assertRefused("pgraft failover and pgraft recover need no session", n2, "status");
 
         n2.set("restore_command", "cp " + archive + "/%f %p");
         n2.reload();
