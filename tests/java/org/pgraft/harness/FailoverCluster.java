@@ -70,9 +70,8 @@ public class FailoverCluster {
     void startFirstTime() throws Exception {
         startAll();
         awaitStreaming();
-        try (Session session = primary().connect()) {
-            session.run("CREATE EXTENSION pgraft");
-        }
+        // The leadership moves to the new primary now. On a busy machine, that can cost it its lease.
+        Await.accepted("the extension exists", () -> primary().rows("CREATE EXTENSION IF NOT EXISTS pgraft"));
     }
 
     /** Creates the servers without starting them. */
