@@ -140,7 +140,9 @@ public final class InitCommand implements Action {
         try (Session session = machine.connect()) {
             if (session.is("SELECT pg_is_in_recovery()")) {
                 throw ToolException.failed(
-                        "this server is a standby", "Run pgraft init on its primary, and pgraft join here.");
+                        "this server is a standby",
+                        "Run pgraft init on its primary, and pgraft join here. If the primary is lost for good, and no"
+                                + " other server has later data, first run SELECT pg_promote() here.");
             }
             if (session.is("SELECT source = 'command line' FROM pg_settings WHERE name = 'shared_preload_libraries'")) {
                 throw ToolException.failed(

@@ -157,6 +157,28 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("long")
+    void when_a_server_with_own_data_is_removed_before_the_first_primary_then_this_needs_force_and_deletes_nothing()
+            throws Exception {
+        FailoverCluster cluster = separateServers();
+        TestNode removed = cluster.nodes().get(1);
+        TestNode kept = cluster.nodes().get(2);
+        runBefore(removed, "CREATE TABLE t AS SELECT 2 i");
+        runBefore(kept, "CREATE EXTENSION pgraft; CREATE TABLE t AS SELECT 3 i");
+        cluster.startAll();
+        Await.until("the log explains it", () -> kept.logged("several servers have different user data") > 0);
+
+        try (Session session = kept.connect()) {
+            String refusal = session.failure("SELECT pgraft_remove_node(2)").getMessage();
+            assertTrue(refusal.contains("run SELECT pgraft_remove_node(2, force => true)"), refusal);
+        }
+        Await.accepted("the removal", () -> kept.rows("SELECT pgraft_remove_node(2, force => true)"));
+
+        Await.until("the other data is used", () -> kept.number("SELECT i FROM t FOR UPDATE") == 3);
+        assertEquals(2, removed.number("SELECT i FROM t"));
+    }
+
+    @Test
     void when_servers_have_no_tables_then_other_objects_still_count_as_user_data() throws Exception {
         List<String> statements = List.of(
                 "CREATE SCHEMA app",

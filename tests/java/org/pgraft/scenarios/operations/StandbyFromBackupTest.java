@@ -1,6 +1,7 @@
 package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,12 +44,8 @@ final class StandbyFromBackupTest extends BackupFixture {
         assertEquals(0, copiesOfPrimary());
     }
 
-    @Test
-    @Tag("long")
-    void when_only_the_archive_has_the_wal_after_a_new_copy_then_the_copy_is_kept_until_it_is_delivered()
-            throws Exception {
-        final TestNode primary = cluster.primary();
-        final TestNode standby = cluster.standbys().get(0);
+    /** Returns the number of the copy. */
+    private long copyWithoutFollowingWal(TestNode primary, TestNode standby) throws Exception {
         configure("pgraft.base_backup=", "max_slot_wal_keep_size=64MB", "restore_command=echo no route; false");
         final long copy = NewCopies.count(standby) + 1;
         primary.rows("SELECT pgraft_reinit(?)", standby.name());
@@ -61,11 +58,35 @@ final class StandbyFromBackupTest extends BackupFixture {
                 "the standby names the error of the archive",
                 () -> primary.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", standby.name()),
                 detail -> detail.contains("no route") || NewCopies.count(standby) > copy);
+        return copy;
+    }
+
+    @Test
+    @Tag("long")
+    void when_only_the_archive_has_the_wal_after_a_new_copy_then_the_copy_is_kept_until_it_is_delivered()
+            throws Exception {
+        final TestNode standby = cluster.standbys().get(0);
+        final long copy = copyWithoutFollowingWal(cluster.primary(), standby);
 
         configure(restoreCommand());
 
         assertOrders("boat stove tent");
         assertEquals(copy, NewCopies.count(standby));
+    }
+
+    @Test
+    @Tag("long")
+    void when_the_wal_after_a_new_copy_is_lost_then_the_command_in_the_hint_makes_another_one() throws Exception {
+        final TestNode primary = cluster.primary();
+        final TestNode standby = cluster.standbys().get(0);
+        final long copy = copyWithoutFollowingWal(primary, standby);
+
+        final String hint = primary.text("SELECT hint FROM pgraft.failover_status WHERE name = ?", standby.name());
+        assertTrue(hint.endsWith("If the file is lost, run pgraft reinit " + standby.name() + "."), hint);
+        Tool.through(primary).text("reinit", standby.name());
+
+        assertOrders("boat stove tent");
+        assertEquals(copy + 1, NewCopies.count(standby));
     }
 
     @Test

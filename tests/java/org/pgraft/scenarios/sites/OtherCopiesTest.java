@@ -2,14 +2,12 @@ package org.pgraft.scenarios.sites;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
 import java.util.List;
 import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -25,22 +23,11 @@ final class OtherCopiesTest extends SitesFixture {
     private String archive;
     private String backups;
 
-    private static Matcher find(String pattern, String text) {
-        Matcher found = Pattern.compile(pattern).matcher(text);
-        assertTrue(found.find(), text);
-        return found;
-    }
-
     private static String awaitHint(TestNode node, String part) throws InterruptedException {
         return Await.value(
                 "doctor says " + part,
                 () -> node.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()"),
                 hint -> hint.contains(part));
-    }
-
-    private static String awaitOutput(TestNode node, String part, String... command) throws InterruptedException {
-        return Await.value(
-                "the command says " + part, () -> Machines.run(node, command).text(), text -> text.contains(part));
     }
 
     /** The servers that are created afterwards get these settings, too. */

@@ -1,11 +1,14 @@
 package org.pgraft.scenarios.sites;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.pgraft;
 
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -52,6 +55,17 @@ abstract class SitesFixture extends MachinesFixture {
         n1.rows("INSERT INTO orders VALUES (2)");
         awaitRows(List.of(standby), 2);
         standby.rows("CHECKPOINT");
+    }
+
+    static Matcher find(String pattern, String text) {
+        Matcher found = Pattern.compile(pattern).matcher(text);
+        assertTrue(found.find(), text);
+        return found;
+    }
+
+    static String awaitOutput(TestNode node, String part, String... command) throws InterruptedException {
+        return Await.value(
+                "the command says " + part, () -> Machines.run(node, command).text(), text -> text.contains(part));
     }
 
     static void awaitNoLeader(TestNode node) throws InterruptedException {
