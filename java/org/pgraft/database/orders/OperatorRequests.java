@@ -247,7 +247,10 @@ public final class OperatorRequests {
         if (hasPrimary(state, cluster) && !hasRestartedCold(state, cluster)) {
             final String primary = "server \"" + names.apply(state.primary()) + "\"";
             throw cluster.reports().containsKey(state.primary())
-                    ? refused(primary + " is the primary", "", "Use pgraft_switchover() to change the primary.")
+                    ? refused(
+                            primary + " is the primary",
+                            "",
+                            "To change it, run pgraft switchover " + order.server() + ".")
                     : refused(
                             primary + " may still be the primary",
                             "It does not respond, but its lease has not expired yet.",

@@ -80,7 +80,7 @@ public record Survivors(
                 SqlState.WRONG_STATE,
                 "a majority of the members responds, so there is nothing to recover",
                 "",
-                "Run pgraft status. Replace a lost machine with pgraft join --replace.");
+                "Run pgraft status. Replace a lost machine with pgraft join --replace=NAME.");
     }
 
     /** The longest log has the latest members and voters. */

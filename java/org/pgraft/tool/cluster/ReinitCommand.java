@@ -45,6 +45,9 @@ public final class ReinitCommand implements Action {
             member = Members.read(session).named(name);
             losses = losses(member, session);
         }
+        if (deleteFirst) {
+            out.say("delete the files of " + member.name() + ", and then copy the primary");
+        }
         if (!confirmation.approve(out, losses, "Replace the data of " + member.name() + "?")) {
             return;
         }
