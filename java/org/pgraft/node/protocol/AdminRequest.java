@@ -21,7 +21,7 @@ public sealed interface AdminRequest extends Request {
      * @param founder the name of the member that continues; empty to change nothing
      */
     record Recover(String founder) implements AdminRequest {
-        /** The binary format. */
+        @Override
         public ByteBuffer encode() {
             return Requests.header(op()).text(founder).done();
         }

@@ -60,7 +60,7 @@ public sealed interface FailoverRequest extends Request {
             return new Order(Kind.values()[kind], in.text(), in.flag());
         }
 
-        /** The binary format. */
+        @Override
         public ByteBuffer encode() {
             return Requests.header(op())
                     .u8(kind.ordinal())
