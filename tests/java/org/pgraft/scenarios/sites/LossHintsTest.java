@@ -41,20 +41,50 @@ final class LossHintsTest extends SitesFixture {
         return n2;
     }
 
-    @Test
-    void when_only_a_delayed_survivor_has_the_last_commit_then_the_warnings_of_recover_save_it() throws Exception {
+    private TestNode formWithDelayedStandby() throws Exception {
         form(1, 2);
-        TestNode n2 = b.get(0);
         TestNode n3 = b.get(1);
         awaitRows(b, 1);
         n3.rows("ALTER SYSTEM SET pgraft.failover_priority = 0");
         n3.rows("ALTER SYSTEM SET recovery_min_apply_delay = '1h'");
         restart(n3);
         Await.until("n3 streams", () -> n3.truth("SELECT status = 'streaming' FROM pg_stat_wal_receiver"));
-        n2.host().isolateFrom(List.of(n1.host()));
+        return n3;
+    }
+
+    private void commitUpTo(TestNode n3) throws Exception {
         n1.rows("INSERT INTO orders VALUES (2)");
         String written = n1.text("SELECT pg_current_wal_flush_lsn()");
         Await.until("n3 has the commit", () -> n3.truth("SELECT pg_last_wal_receive_lsn() >= ?::pg_lsn", written));
+    }
+
+    @Test
+    void when_a_survivor_is_delayed_then_recover_warns_until_its_delay_has_ended() throws Exception {
+        TestNode n3 = formWithDelayedStandby();
+        TestNode n2 = b.get(0);
+        commitUpTo(n3);
+        n3.host().isolateFrom(List.of(n1.host()));
+        n1.rows("INSERT INTO orders VALUES (3)");
+        awaitRows(List.of(n2), 3);
+        n1.kill();
+
+        awaitOutput(n2, "n3: may have more WAL than it has replayed. Wait, or end its delay", "recover", "--dry-run");
+        n3.rows("ALTER SYSTEM RESET recovery_min_apply_delay");
+        n3.reload();
+        Await.value(
+                "the warning has gone",
+                () -> pgraft(n2, "recover", "--dry-run"),
+                plan -> !plan.contains("may have more WAL"));
+        pgraft(n2, "recover", "--yes");
+        awaitRows(b, 3);
+    }
+
+    @Test
+    void when_only_a_delayed_survivor_has_the_last_commit_then_the_warnings_of_recover_save_it() throws Exception {
+        TestNode n3 = formWithDelayedStandby();
+        TestNode n2 = b.get(0);
+        n2.host().isolateFrom(List.of(n1.host()));
+        commitUpTo(n3);
         n1.kill();
 
         awaitOutput(n2, "n3: has more WAL, but has pgraft.failover_priority 0", "recover", "--dry-run");
