@@ -18,7 +18,7 @@ public record ArchivedWal(Kind kind, long timeline, String first, String last) {
 
     /** The answer of the archive. */
     public enum Kind {
-        /** It has no more WAL, or there is no archive. */
+        /** The archive has no later WAL, or does not exist. */
         NOTHING,
         /** The server has no answer yet. */
         ASKING,
