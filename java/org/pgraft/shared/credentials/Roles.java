@@ -13,9 +13,12 @@ public final class Roles {
     public static final String ACCESS =
             "hostssl  replication,all  +" + MEMBERS + "  all  scram-sha-256" + Sharing.OWN_MARK;
 
-    /** The password identifies the server, so no certificate is verified, whatever the user's files contain. */
+    /**
+     * The password identifies the server, so no certificate is verified, whatever the user's files contain. For this,
+     * libpq needs a path that does not exist, and that nobody can create.
+     */
     public static final String SECURITY =
-            "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/nonexistent";
+            "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/dev/null/none";
 
     public static final String POOLER_PREFIX = "pgraft_pooler_";
     public static final String POOLER_FUNCTIONS = "pgraft_pooler_poll, pgraft_pooler_password";
