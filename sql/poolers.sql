@@ -15,7 +15,8 @@ RETURNS TABLE (
     generation bigint,
     node_id integer,
     site text,
-    members text)
+    members text,
+    reconnect boolean)
 AS 'MODULE_PATHNAME', 'pgraft_pooler_poll'
 LANGUAGE C VOLATILE PARALLEL UNSAFE ROWS 1;
 COMMENT ON FUNCTION pgraft_pooler_poll(text, text, boolean, text, boolean, integer) IS
@@ -34,6 +35,13 @@ $$;
 COMMENT ON FUNCTION pgraft_pooler_password(text) IS
     'SCRAM secret of a role, for the auth_query of a pooler;'
     ' no row for superusers, replication roles, and roles that cannot log in';
+
+CREATE FUNCTION pgraft_pooler_reconnect() RETURNS integer
+AS 'MODULE_PATHNAME', 'pgraft_pooler_reconnect'
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE;
+COMMENT ON FUNCTION pgraft_pooler_reconnect() IS
+    'make all poolers replace their connections to the servers, for example after a migration;'
+    ' returns the number of poolers';
 
 CREATE FUNCTION pgraft_poolers() RETURNS TABLE (
     name text,
@@ -55,6 +63,7 @@ COMMENT ON VIEW pgraft.poolers IS 'connection poolers whose agents are connected
 REVOKE ALL ON FUNCTION
     pgraft_pooler_poll(text, text, boolean, text, boolean, integer),
     pgraft_pooler_password(text),
+    pgraft_pooler_reconnect(),
     pgraft_poolers()
     FROM PUBLIC;
 GRANT EXECUTE ON FUNCTION pgraft_poolers() TO pg_monitor;

@@ -15,6 +15,7 @@ typedef struct PgraftPooler
 	int64 paused;						/* -1: unknown */
 	int64 waiting_clients;				/* -1: unknown */
 	int64 drained_for;					/* the closing_ns for which it is ready, 0: none */
+	int64 reconnected_for;				/* the value of "reconnects" that it has acted on */
 	char name[PGRAFT_POOLER_TEXT_SIZE]; /* texts are UTF-8, NUL-terminated */
 	char address[PGRAFT_POOLER_TEXT_SIZE];
 	char version[PGRAFT_POOLER_TEXT_SIZE]; /* empty: unknown */
@@ -25,6 +26,7 @@ typedef struct PgraftPoolerPage
 	int64 count;	  /* one entry for each process that can be a session */
 	int64 closing_ns; /* written by the worker: BOOTTIME at which it has asked
 					   * the poolers to pause, 0: it has not */
+	pg_atomic_uint64 reconnects; /* number of calls of pgraft_pooler_reconnect() */
 	PgraftPooler entries[FLEXIBLE_ARRAY_MEMBER];
 } PgraftPoolerPage;
 

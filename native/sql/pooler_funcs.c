@@ -9,6 +9,7 @@
 /* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
 #undef ENABLE_GSS
 
+#include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "funcapi.h"
@@ -16,7 +17,6 @@
 #include "utils/builtins.h"
 #include "utils/guc.h"
 #include "utils/pg_lsn.h"
-#include "utils/timestamp.h"
 
 #include "failover/fence/poolers.h"
 #include "failover/fence/postmaster_status.h"
@@ -25,14 +25,38 @@
 #include "shmem/shared.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
+#include "shmem/watch.h"
 #include "sql/rows.h"
 #include "sql/session_wait.h"
 
 PG_FUNCTION_INFO_V1(pgraft_pooler_poll);
+PG_FUNCTION_INFO_V1(pgraft_pooler_reconnect);
 PG_FUNCTION_INFO_V1(pgraft_poolers);
+
+/* Longer than the idle_session_timeout of an agent, after which a lost machine no longer counts. */
+#define RECONNECT_LIMIT_S  15
+#define RECONNECT_CHECK_MS 10
 
 /* The request to pause that this session has last returned, 0: none. */
 static int64 known_closing_ns = 0;
+
+/* The number of requests to reconnect that this session has returned. */
+static int64 known_reconnects = 0;
+
+static int64
+reconnects(void)
+{
+	return (int64) pg_atomic_read_u64(&pgraft_pooler_page()->reconnects);
+}
+
+static void
+require_client_with_failover(void)
+{
+	if (!pgraft_failover_enabled || MyProcPort == NULL)
+		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
+						errmsg("a pooler needs a client session on a server with failover"),
+						errhint("Set pgraft.failover to on.")));
+}
 
 static PgraftPooler *
 own_entry(void)
@@ -69,13 +93,11 @@ record_report(FunctionCallInfo fcinfo)
 	pgraft_not_null(fcinfo, 0, "name");
 	copy_argument(report.name, fcinfo, 0, "name");
 	copy_argument(report.version, fcinfo, 3, "version");
-	if (!pgraft_failover_enabled || MyProcPort == NULL)
-		ereport(ERROR, (errcode(ERRCODE_OBJECT_NOT_IN_PREREQUISITE_STATE),
-						errmsg("a pooler needs a client session on a server with failover"),
-						errhint("Set pgraft.failover to on.")));
+	require_client_with_failover();
 	strlcpy(report.address, MyProcPort->remote_host, sizeof(report.address));
-	report.reported_ms = (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
+	report.reported_ms = pgraft_poolers_clock_ms();
 	report.drained_for = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? known_closing_ns : 0;
+	report.reconnected_for = known_reconnects;
 	report.paused = PG_ARGISNULL(4) ? -1 : PG_GETARG_BOOL(4);
 	report.waiting_clients = PG_ARGISNULL(5) ? -1 : Max(PG_GETARG_INT32(5), -1);
 	if (own_entry()->pid == 0)
@@ -98,7 +120,7 @@ await_change(FunctionCallInfo fcinfo, const char *known)
 		state = pgraft_poolers_state();
 		closing_ns = state == PGRAFT_POOLER_CLOSING ? PGRAFT_READ(pgraft_pooler_page()->closing_ns) : 0;
 		if (strcmp(known, pgraft_pooler_state_name(state)) != 0 || closing_ns != known_closing_ns ||
-			!pgraft_session_wait(fcinfo, deadline_ns))
+			reconnects() != known_reconnects || !pgraft_session_wait(fcinfo, deadline_ns))
 		{
 			known_closing_ns = closing_ns;
 			return state;
@@ -140,6 +162,7 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 	PgraftPoolerState state;
 	TimeLineID timeline;
 	XLogRecPtr position;
+	int64 requests;
 
 	pgraft_require_preload();
 	record_report(fcinfo);
@@ -149,13 +172,63 @@ pgraft_pooler_poll(PG_FUNCTION_ARGS)
 	if (!pgraft_server_accepts_connections())
 		ereport(FATAL, (errcode(ERRCODE_ADMIN_SHUTDOWN),
 						errmsg("terminating connection because the server is being stopped")));
+	/* First, so that the position includes the migration before the request. */
+	requests = reconnects();
+	pg_read_barrier();
 	position = RecoveryInProgress() ? GetXLogReplayRecPtr(&timeline) : GetFlushRecPtr(&timeline);
 	pgraft_row_add_text(&row, pgraft_pooler_state_name(state), true);
 	pgraft_row_add_bigint(&row, timeline, true);
 	pgraft_row_add(&row, LSNGetDatum(position), true);
 	add_membership(&row);
+	pgraft_row_add(&row, BoolGetDatum(requests != known_reconnects), true);
 	pgraft_row_emit(fcinfo, &row);
+	known_reconnects = requests;
 	return (Datum) 0;
+}
+
+/* Waits until an agent has acted on a request to reconnect.  Returns false if there is no agent, or it has left. */
+static bool
+await_reconnect(const PgraftPooler *pooler, int64 request, int64 deadline_ns)
+{
+	while (PGRAFT_READ(pooler->pid) != 0 && pooler != own_entry())
+	{
+		if (PGRAFT_READ(pooler->reconnected_for) >= request)
+			return true;
+		if (pgraft_boottime() > deadline_ns)
+			ereport(ERROR, (errcode(ERRCODE_CONNECTION_FAILURE),
+							errmsg("the pooler \"%s\" has not responded within %d seconds",
+								   pgraft_lossy_text(pooler->name, sizeof(pooler->name)), RECONNECT_LIMIT_S),
+							errhint("Check its log, and call the function again.")));
+		pgraft_wait_latch(RECONNECT_CHECK_MS);
+		CHECK_FOR_INTERRUPTS();
+	}
+	return false;
+}
+
+Datum
+pgraft_pooler_reconnect(PG_FUNCTION_ARGS)
+{
+	PgraftPoolerPage *page;
+	int64 deadline_ns = pgraft_boottime() + RECONNECT_LIMIT_S * PGRAFT_NS_PER_S;
+	int64 request;
+	int32 count = 0;
+
+	pgraft_require_preload();
+	require_client_with_failover();
+	if (RecoveryInProgress())
+		ereport(ERROR, (errcode(ERRCODE_READ_ONLY_SQL_TRANSACTION), errmsg("this server is a standby"),
+						errhint("Call the function on the primary, for example through port 6434 of a pooler.")));
+	/* The poolers could use the old definitions again before the commit. */
+	if (GetTopTransactionIdIfAny() != InvalidTransactionId)
+		ereport(ERROR, (errcode(ERRCODE_ACTIVE_SQL_TRANSACTION),
+						errmsg("poolers cannot reconnect in a transaction that has changed something"),
+						errhint("Call the function after COMMIT.")));
+	page = pgraft_pooler_page();
+	request = (int64) pg_atomic_add_fetch_u64(&page->reconnects, 1);
+	pgraft_watchers_wake(pgraft_event_watchers());
+	for (int i = 0; i < page->count; i++)
+		count += await_reconnect(&page->entries[i], request, deadline_ns);
+	PG_RETURN_INT32(count);
 }
 
 Datum

@@ -7,9 +7,9 @@
  * shutdown, the state of the server changes to "closing".  Each pooler then holds back
  * new transactions, and reports when its open ones have ended.
  *
- * The server waits for these reports at most for pgraft.pooler_timeout, and a failover
- * does not wait at all.  Fencing does not depend on poolers, so a wrong report can only
- * cause errors for the clients of that pooler.
+ * A pause lasts at most for pgraft.pooler_timeout.  A switchover can try again
+ * (hand_over.c), and a failover does not wait at all.  Fencing does not depend on poolers,
+ * so a wrong report can only cause errors for the clients of that pooler.
  *
  * Threads: the worker's main thread, sessions, and signal handlers of the postmaster.
  * Locks: none.
@@ -17,16 +17,21 @@
 #include "prelude.h"
 
 #include "access/xlog.h"
+#include "utils/timestamp.h"
 
 #include "failover/fence/fence.h"
 #include "failover/fence/poolers.h"
 #include "guc.h"
 #include "shmem/events.h"
 #include "shmem/shared.h"
+#include "shmem/status.h"
 #include "shmem/watch.h"
 
 /* A pause closes the connections of a pooler, so a lease that is renewed a moment late causes none. */
 #define LATE_LEASE_NS (500 * PGRAFT_NS_PER_MS)
+
+/* While its pooler has open transactions, an agent reports every few milliseconds. */
+#define SILENT_MS 1000
 
 PgraftPoolerState
 pgraft_poolers_state(void)
@@ -45,6 +50,13 @@ pgraft_poolers_state(void)
 		 pgraft_boottime() < Min(deadline, late)))
 		return PGRAFT_POOLER_PRIMARY;
 	return PGRAFT_POOLER_UNAVAILABLE;
+}
+
+/* The clock of PgraftPooler.reported_ms. */
+int64
+pgraft_poolers_clock_ms(void)
+{
+	return (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
 }
 
 /* Returns a pooler that is not ready for this request to pause, or NULL. */
@@ -80,12 +92,28 @@ pgraft_poolers_round(void)
 	pgraft_watchers_wake(pgraft_event_watchers());
 }
 
-/* Asks the poolers to pause.  Returns true when all of them are ready, or the time limit has expired. */
-bool
-pgraft_poolers_drain(void)
+/* Whether a pooler has paused, and keeps reporting that it has open transactions. */
+static bool
+is_blocked(const PgraftPoolerPage *page)
+{
+	int64 now_ms = pgraft_poolers_clock_ms();
+
+	for (int i = 0; i < page->count; i++)
+	{
+		PgraftPooler pooler = page->entries[i];
+
+		if (pooler.pid != 0 && pooler.drained_for != page->closing_ns && pooler.paused == 1 &&
+			now_ms - pooler.reported_ms < SILENT_MS)
+			return true;
+	}
+	return false;
+}
+
+/* Asks the poolers to pause, unless that has been done, and returns how far they are. */
+PgraftPause
+pgraft_poolers_pause(void)
 {
 	PgraftPoolerPage *page = pgraft_pooler_page();
-	const PgraftPooler *busy;
 
 	if (page->closing_ns == 0)
 	{
@@ -96,14 +124,27 @@ pgraft_poolers_drain(void)
 															 "the server is going to restart" :
 															 "another server is going to take over");
 	}
-	busy = find_busy(page->closing_ns);
-	if (busy == NULL)
-		return true;
+	if (find_busy(page->closing_ns) == NULL)
+		return PGRAFT_PAUSE_READY;
 	if (pgraft_boottime() < page->closing_ns + pgraft_pooler_timeout_ms * PGRAFT_NS_PER_MS)
+		return PGRAFT_PAUSE_PENDING;
+	return is_blocked(page) ? PGRAFT_PAUSE_BLOCKED : PGRAFT_PAUSE_IGNORED;
+}
+
+/* As pgraft_poolers_pause(), for a server that closes in any case.  Returns true when it may close. */
+bool
+pgraft_poolers_drain(void)
+{
+	const PgraftPooler *busy;
+
+	if (pgraft_poolers_pause() == PGRAFT_PAUSE_PENDING)
 		return false;
-	ereport(LOG, (errmsg("closing although the pooler at %.*s is not ready", PGRAFT_POOLER_TEXT_SIZE, busy->address),
-				  errdetail("It has transactions that stay open for longer than pgraft.pooler_timeout, or its agent "
-							"does not respond.")));
+	busy = find_busy(pgraft_pooler_page()->closing_ns);
+	if (busy != NULL)
+		ereport(LOG,
+				(errmsg("closing although the pooler at %.*s is not ready", PGRAFT_POOLER_TEXT_SIZE, busy->address),
+				 errdetail("It has transactions that stay open for longer than pgraft.pooler_timeout, or its agent "
+						   "does not respond.")));
 	return true;
 }
 

@@ -31,12 +31,23 @@ pgraft_pooler_state_name(PgraftPoolerState state)
 	return "unavailable";
 }
 
+/* The result of a request to pause. */
+typedef enum PgraftPause
+{
+	PGRAFT_PAUSE_PENDING, /* transactions are open, and the time limit has not expired */
+	PGRAFT_PAUSE_READY,
+	PGRAFT_PAUSE_BLOCKED, /* expired; a pooler has paused, but still has open transactions */
+	PGRAFT_PAUSE_IGNORED  /* expired; the poolers that are not ready do not respond */
+} PgraftPause;
+
 /* Any process. */
 extern PgraftPoolerState pgraft_poolers_state(void);
+extern int64 pgraft_poolers_clock_ms(void);
 extern int pgraft_poolers_limit_seconds(void);
 
 /* The worker. */
 extern void pgraft_poolers_round(void);
+extern PgraftPause pgraft_poolers_pause(void);
 extern bool pgraft_poolers_drain(void);
 extern void pgraft_poolers_resume(void);
 

@@ -9,6 +9,10 @@
  * the commits in progress have their answers, and restarts as a standby.  If somebody
  * has requested a shutdown, it stops instead.
  *
+ * The pause of a pooler can itself keep a transaction open, if that needs a second
+ * connection.  So a switchover lets the poolers resume, and tries again a few times, before
+ * it ends transactions.
+ *
  * Commits that wait for anything but a disk or a standby are ended, because any role could
  * otherwise prevent a switchover.
  *
@@ -36,6 +40,7 @@
 #include "failover/fence/sessions.h"
 #include "failover/fence/stalled.h"
 #include "failover/restart/start_check.h"
+#include "guc.h"
 #include "shmem/shared.h"
 
 /* The leader cancels a switchover after 90 s, and a cold target can take 30 s of these. */
@@ -49,6 +54,10 @@
 #define RESTART_LIMIT_NS  (5 * PGRAFT_NS_PER_S)
 #define POSTPONE_NS		  (5 * PGRAFT_NS_PER_S)
 
+/* How often poolers resume in one switchover, and for how long. */
+#define RESUMES_MAX 3
+#define RESUME_NS	(2 * PGRAFT_NS_PER_S)
+
 /* While WAL is flushed, a switchover waits up to this time for commits. */
 #define SLOW_COMMITS_NS (10 * PGRAFT_NS_PER_S)
 
@@ -57,6 +66,7 @@ typedef enum Step
 	NOT_STARTED,
 	POSTPONED,
 	CHECKPOINT,
+	RESUMED,
 	POOLERS,
 	DRAINED,
 	COMMITS,
@@ -71,6 +81,8 @@ static int64 flushed_before;
 static int64 yield_due;
 static TimestampTz commits_ended;
 static int64 closed_ns;
+static int resumes;
+static int64 resume_ends;
 
 static void
 begin(Step next, int64 limit_ns)
@@ -96,6 +108,27 @@ postpone(const char *reason)
 	ereport(LOG, (errmsg("postponing the switchover"), errdetail_internal("%s", reason)));
 	reopen();
 	begin(POSTPONED, POSTPONE_NS);
+}
+
+/*
+ * Lets the poolers resume for a moment, if there is time for another pause.  These attempts
+ * share the limit of the checkpoint, so that the leader does not cancel the switchover.
+ */
+static bool
+resume_poolers(const PgraftFailover *failover)
+{
+	int64 ends = pgraft_boottime() + RESUME_NS;
+
+	if (failover->stopping != 0 || resumes >= RESUMES_MAX ||
+		ends + pgraft_pooler_timeout_ms * PGRAFT_NS_PER_MS > step_ends)
+		return false;
+	ereport(LOG, (errmsg("letting the poolers resume, because a transaction is still open"),
+				  errdetail("The switchover will try again in %d seconds.", (int) (RESUME_NS / PGRAFT_NS_PER_S))));
+	pgraft_poolers_resume();
+	resumes++;
+	resume_ends = ends;
+	step = RESUMED;
+	return true;
 }
 
 /* Whether any process waits for this event. */
@@ -216,6 +249,7 @@ pgraft_hand_over(bool may_close)
 {
 	PgraftFailover *failover = pgraft_failover();
 	bool expired = pgraft_boottime() > step_ends;
+	PgraftPause pause;
 
 	if (PGRAFT_PREVENTS_START(failover->problem) && failover->stopping == 0 && step != RESTART)
 	{
@@ -234,6 +268,8 @@ pgraft_hand_over(bool may_close)
 							  errmsg("restarting this server, as the cluster has requested") :
 							  errmsg("another server is going to take over as the primary")));
 			reopen();
+			resumes = 0;
+			resume_ends = 0;
 			checkpoint_start = GetXLogInsertRecPtr();
 			failover->quick_shutdown = pgraft_quick_shutdown_is_needed();
 			if (failover->quick_shutdown == 0)
@@ -244,16 +280,22 @@ pgraft_hand_over(bool may_close)
 			if ((failover->quick_shutdown == 0 && !is_complete(checkpoint_start) && !expired) ||
 				pgraft_start_check_is_pending())
 				break;
-			/* Sessions can have dirtied many buffers during the checkpoint. */
+			/* FALLTHROUGH */
+		case RESUMED:
+			if (pgraft_boottime() < resume_ends && failover->stopping == 0)
+				break;
+			/* Sessions can have dirtied many buffers meanwhile. */
 			if (pgraft_quick_shutdown_is_needed())
 				failover->quick_shutdown = 1;
-			if (expired && failover->quick_shutdown == 0)
+			if (step == CHECKPOINT && expired && failover->quick_shutdown == 0)
 				ereport(LOG, (errmsg("handing over before the checkpoint is complete"),
 							  errdetail("The shutdown will take longer.")));
 			step = POOLERS;
 			/* FALLTHROUGH */
 		case POOLERS:
-			if (!pgraft_poolers_drain())
+			pause = pgraft_poolers_pause();
+			if (pause == PGRAFT_PAUSE_PENDING || (pause == PGRAFT_PAUSE_BLOCKED && resume_poolers(failover)) ||
+				!pgraft_poolers_drain())
 				break;
 			failover->drained = 1;
 			step = DRAINED;

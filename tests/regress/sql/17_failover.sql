@@ -22,6 +22,7 @@ SELECT pgraft_failover_disable();
 SELECT pgraft_reinit('n2');
 SELECT * FROM pgraft.poolers;
 SELECT * FROM pgraft_pooler_poll('app');
+SELECT pgraft_pooler_reconnect();
 
 -- arguments
 SELECT pgraft_switchover('');

@@ -2,11 +2,13 @@ package org.pgraft.pooler;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -85,6 +87,11 @@ final class Console implements Closeable {
         socket.query("RELOAD");
     }
 
+    /** Closes the idle connections to servers, and each other one when its client has released it. */
+    void reconnect() throws IOException {
+        socket.query("RECONNECT");
+    }
+
     /** Until the next {@link #reload}, pools that have a connection to a server open no other one. */
     void stopGrowth() throws IOException {
         socket.query("SET default_pool_size = 1");
@@ -125,8 +132,18 @@ final class Console implements Closeable {
      * 1.24.
      */
     void endObsoleteTransactions() throws IOException {
+        endClients(server -> server.get("close_needed").equals("1"));
+    }
+
+    /** Disconnects the clients that use a server. Does nothing before PgBouncer 1.24. */
+    void endClientsOf(InetSocketAddress lost) throws IOException {
+        // PgBouncer shows numeric addresses, so no name is looked up.
+        endClients(server -> lost.equals(new InetSocketAddress(server.get("addr"), Integer.parseInt(server.get("port")))));
+    }
+
+    private void endClients(Predicate<Map<String, String>> ofServer) throws IOException {
         final List<String> clients = socket.query("SHOW SERVERS").stream()
-                .filter(server -> server.get("close_needed").equals("1"))
+                .filter(ofServer)
                 .map(server -> server.get("link"))
                 .toList();
         for (Map<String, String> client : socket.query("SHOW CLIENTS")) {

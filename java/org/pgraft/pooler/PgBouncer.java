@@ -1,6 +1,7 @@
 package org.pgraft.pooler;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -45,6 +46,9 @@ final class PgBouncer {
 
     /** Whether the primary has changed since PgBouncer has last read the file. */
     private boolean replaced;
+
+    /** Whether the connections to servers must be replaced, even if the route stays the same. */
+    private boolean outdated;
 
     /** Null while there is no connection. The following fields belong to the connection. */
     private Console console;
@@ -101,9 +105,27 @@ final class PgBouncer {
                 replaced |= otherPrimary;
             }
             // PgBouncer starts when the file exists.
-            if (!route.equals(applied) && !servers.isEmpty()) {
+            if ((!route.equals(applied) || (outdated && !route.isEmpty())) && !servers.isEmpty()) {
                 apply(route, urgent);
             }
+        } catch (IOException e) {
+            failed(e);
+        }
+    }
+
+    /** Makes the next {@link #follow} replace the connections to servers. Open transactions continue. */
+    void reconnect() {
+        outdated = true;
+    }
+
+    /** Disconnects the clients that wait for a server which is lost; see {@link ServerProbe}. */
+    void release(InetSocketAddress lost) {
+        if (servers.isEmpty()) {
+            return;
+        }
+        try {
+            connect();
+            console.endClientsOf(lost);
         } catch (IOException e) {
             failed(e);
         }
@@ -145,6 +167,10 @@ final class PgBouncer {
         if (route.isEmpty()) {
             console.pause();
         } else {
+            if (outdated) {
+                console.reconnect();
+                outdated = false;
+            }
             console.reload();
             console.suspend(List.of().equals(applied));
             // They cannot commit any more. On a frozen server, they would keep their places in the pool.
@@ -160,7 +186,7 @@ final class PgBouncer {
     }
 
     /**
-     * PAUSE and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next
+     * PAUSE, RECONNECT and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next
      * login succeeds.
      */
     private void awaitLogins() throws IOException {

@@ -1,5 +1,6 @@
 package org.pgraft.pooler;
 
+import java.net.InetSocketAddress;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
@@ -68,8 +69,26 @@ final class Router {
                 : Optional.of("it has not yet confirmed its membership and its data with a leader");
     }
 
-    /** Acts on the answer or the failure of a server, and returns what to report to it. */
-    synchronized Report see(Address server, ServerView view, Optional<Membership> membership) {
+    /** Disconnects the clients that wait for a lost server. */
+    synchronized void release(InetSocketAddress lost) {
+        sessionPort.release(lost);
+        writes.release(lost);
+        reads.release(lost);
+    }
+
+    /**
+     * Acts on the answer or the failure of a server, and returns what to report to it.
+     *
+     * @param reconnect whether somebody has called {@code pgraft_pooler_reconnect()}
+     */
+    synchronized Report see(Address server, ServerView view, Optional<Membership> membership, boolean reconnect) {
+        if (reconnect) {
+            // A standby that has not replayed the migration would prepare the old statements again.
+            routes.forgetPositions();
+            sessionPort.reconnect();
+            writes.reconnect();
+            reads.reconnect();
+        }
         routes.see(server, view, membership, System.nanoTime());
         // First, so that an agent which restarts cannot return to an earlier generation.
         file.write(cluster.saved());

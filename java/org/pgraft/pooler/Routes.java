@@ -96,6 +96,11 @@ final class Routes {
         closed = null;
     }
 
+    /** From now on, a standby qualifies for reads only when it has replayed the next position of the primary. */
+    void forgetPositions() {
+        positions.clear();
+    }
+
     /** A standby can have an outdated list. Without a primary, that list may be the only way to find the next one. */
     private void learn(Address server, Membership membership) {
         if (primary().isEmpty()) {

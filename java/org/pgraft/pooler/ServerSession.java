@@ -10,6 +10,10 @@ import java.sql.SQLException;
 import java.sql.Types;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
 import java.util.logging.Level;
 import java.util.logging.Logger;
 import org.pgraft.pooler.ServerView.State;
@@ -32,6 +36,15 @@ final class ServerSession {
 
     private static final long RETRY_MILLIS = 1000;
 
+    /** A server answers once per second. */
+    private static final int ANSWER_SECONDS = 3;
+
+    /**
+     * Ends sessions without an answer. A timeout of the socket would take twice as long, because Java waits for it
+     * again when it closes TLS.
+     */
+    private static final ScheduledExecutorService TIMEOUTS = Executors.newSingleThreadScheduledExecutor();
+
     /**
      * After a failed login, version 42.7.7 of the driver logs a stack trace if it cannot close the socket cleanly. The
      * failure itself is logged here. The level of a logger lasts only while something refers to it.
@@ -46,26 +59,35 @@ final class ServerSession {
     private final AgentSettings settings;
     private final Router router;
     private final Log log;
+    private final ServerProbe probe;
     private boolean needed = true;
+    private long answeredNanos = System.nanoTime();
 
     ServerSession(Address server, AgentSettings settings, Router router) {
         this.server = server;
         this.settings = settings;
         this.router = router;
         this.log = new Log(server.toString());
+        this.probe = new ServerProbe(server);
     }
 
     /** Returns when the router no longer needs this address. */
     void run() throws InterruptedException {
         while (isNeeded()) {
+            probe.lookUp();
             try (Connection connection = connect()) {
                 poll(connection);
             } catch (SQLException e) {
                 router.see(
                         server,
                         ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE),
-                        Optional.empty());
+                        Optional.empty(),
+                        false);
                 log.change(e.getMessage());
+                // If a server stops or crashes, PgBouncer learns it at the same time as the agent.
+                if (!isDenial(e) && System.nanoTime() - answeredNanos >= TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)) {
+                    probe.lost().forEach(router::release);
+                }
             }
             for (long waited = 0;
                     waited == 0 || (waited < RETRY_MILLIS && router.hasPrimary());
@@ -98,8 +120,7 @@ final class ServerSession {
         login.setProperty("assumeMinServerVersion", "15");
         login.setProperty("gssEncMode", "disable");
         login.setProperty("connectTimeout", "2");
-        // A server answers once per second.
-        login.setProperty("socketTimeout", "3");
+        login.setProperty("socketTimeout", Integer.toString(ANSWER_SECONDS));
         // If this machine is lost, switchovers must not wait for it until TCP gives up. The owner of the database can
         // create operators in all schemas except pg_catalog.
         login.setProperty("options", "-c idle_session_timeout=10s -c search_path=pg_catalog,pg_temp");
@@ -113,9 +134,10 @@ final class ServerSession {
     }
 
     private void poll(Connection connection) throws SQLException, InterruptedException {
+        connection.setNetworkTimeout(Runnable::run, 0);
         try (PreparedStatement poll = connection.prepareStatement(
-                "SELECT state, timeline, lsn - '0/0'::pg_lsn, cluster_id, generation, node_id, site, members"
-                        + " FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
+                "SELECT state, timeline, lsn - '0/0'::pg_lsn, cluster_id, generation, node_id, site, members,"
+                        + " reconnect FROM pgraft_pooler_poll(?, ?, ?, ?, ?, ?)")) {
             Router.Report report = new Router.Report(false, null, null, null);
             String known = null;
             boolean fencedSinceLogin = true;
@@ -128,16 +150,19 @@ final class ServerSession {
                 poll.setObject(6, report.waitingClients(), Types.INTEGER);
                 final ServerView view;
                 final Optional<Membership> membership;
-                try (ResultSet answer = poll.executeQuery()) {
+                final boolean reconnect;
+                try (ResultSet answer = ask(connection, poll)) {
                     answer.next();
                     known = answer.getString(1);
                     view = new ServerView(State.of(known), answer.getLong(2), answer.getLong(3));
                     membership = membership(answer);
+                    reconnect = answer.getBoolean("reconnect");
                 }
+                answeredNanos = System.nanoTime();
                 // Such a server was not compared with the primary, so its timeline says nothing about the cluster.
                 fencedSinceLogin &= view.state() == State.UNAVAILABLE;
                 report = router.see(
-                        server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view, membership);
+                        server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view, membership, reconnect);
                 log.change(known
                         + router.objection(membership)
                                 .map(reason -> ", but ignored, because " + reason)
@@ -147,6 +172,21 @@ final class ServerSession {
                     known = null;
                 }
             }
+        }
+    }
+
+    private static ResultSet ask(Connection connection, PreparedStatement poll) throws SQLException {
+        final Future<?> timeout = TIMEOUTS.schedule(
+                () -> {
+                    connection.abort(Runnable::run);
+                    return null;
+                },
+                ANSWER_SECONDS,
+                TimeUnit.SECONDS);
+        try {
+            return poll.executeQuery();
+        } finally {
+            timeout.cancel(false);
         }
     }
 

@@ -1,7 +1,11 @@
 package org.pgraft.pooler;
 
+import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Makes the PgBouncer with session pooling follow the primary. No server waits for its sessions; they end when there is
@@ -12,7 +16,12 @@ import java.util.concurrent.Semaphore;
 final class SessionPort {
     private final PgBouncer pooler;
     private final Semaphore changes = new Semaphore(0);
+    private final AtomicBoolean outdated = new AtomicBoolean();
+    private final Set<InetSocketAddress> lost = ConcurrentHashMap.newKeySet();
+
+    /** Null until the agent knows enough. */
     private volatile Route route;
+
     private List<Address> servers;
     private long primaries;
 
@@ -43,13 +52,34 @@ final class SessionPort {
         changes.release();
     }
 
+    /** As {@link PgBouncer#reconnect}. Does not block. */
+    void reconnect() {
+        outdated.set(true);
+    }
+
+    /** As {@link PgBouncer#release}. Does not block. */
+    void release(InetSocketAddress server) {
+        lost.add(server);
+        changes.release();
+    }
+
     /** Never returns. */
     void run() throws InterruptedException {
         long ended = 0;
         while (true) {
             changes.acquire();
             changes.drainPermits();
+            for (InetSocketAddress server : lost) {
+                lost.remove(server);
+                pooler.release(server);
+            }
+            if (outdated.getAndSet(false)) {
+                pooler.reconnect();
+            }
             final Route wanted = route;
+            if (wanted == null) {
+                continue;
+            }
             final boolean replaced = wanted.primaries() != ended;
             pooler.follow(wanted.servers(), false, replaced);
             if (replaced && pooler.endObsoleteSessions()) {

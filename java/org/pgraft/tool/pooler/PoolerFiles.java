@@ -74,7 +74,7 @@ record PoolerFiles(Path directory) {
         }
         texts.put("writes.ini", pgBouncer("writes", options.port));
         texts.put("reads.ini", pgBouncer("reads", options.readPort()));
-        texts.put("sessions.ini", pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\n");
+        texts.put("sessions.ini", pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\nserver_lifetime = 0\n");
         return texts;
     }
 
@@ -111,8 +111,7 @@ record PoolerFiles(Path directory) {
                 "server_connect_timeout = 3",
                 "tcp_keepidle = 1",
                 "tcp_keepintvl = 1",
-                "tcp_keepcnt = 3",
-                "tcp_user_timeout = 5000",
+                "tcp_keepcnt = 4",
                 "log_connections = 0",
                 "log_disconnections = 0",
                 "log_stats = 0",
@@ -127,6 +126,9 @@ record PoolerFiles(Path directory) {
         }
         if (programs.preparesStatements()) {
             lines.add("max_prepared_statements = 200");
+        }
+        if (!programs.endsClients()) {
+            lines.add("tcp_user_timeout = 5000");
         }
         return String.join("\n", lines) + "\n";
     }

@@ -40,6 +40,11 @@ record PoolerPrograms(Path pgbouncer, String version, Path driver) {
         return isAtLeast(1, 21);
     }
 
+    /** Whether the agent can disconnect the clients of a lost server. */
+    boolean endsClients() {
+        return isAtLeast(1, 24);
+    }
+
     private boolean isAtLeast(int... wanted) {
         return Arrays.compare(
                         Stream.of(version.split("\\."))

@@ -57,8 +57,10 @@ public final class TestPooler implements AutoCloseable {
     /** As above, but does not change the access rules. */
     public static TestPooler withoutAccess(FailoverCluster cluster) throws Exception {
         try (Session session = cluster.awaitSession()) {
-            session.run("DROP SCHEMA IF EXISTS app CASCADE");
-            session.run("DROP ROLE IF EXISTS app");
+            // A session that a switchover has ended leaves its temporary tables.
+            if (session.truth("SELECT to_regrole('app') IS NOT NULL")) {
+                session.run("DROP OWNED BY app CASCADE; DROP ROLE app");
+            }
             session.run("CREATE ROLE app LOGIN PASSWORD '" + PASSWORD + "'");
             session.run("CREATE SCHEMA AUTHORIZATION app");
         }
@@ -211,7 +213,18 @@ public final class TestPooler implements AutoCloseable {
 
     /** Connects as the application to the port with session pooling. */
     public Session connectForSession() throws SQLException {
-        return connect(sessionPort, "app", PASSWORD, "postgres");
+        return connectForSession("app", PASSWORD, "postgres");
+    }
+
+    /** As above, with another role and database. */
+    public Session connectForSession(String user, String password, String database) throws SQLException {
+        return connect(sessionPort, user, password, database);
+    }
+
+    /** Connects to a server without the pooler, with the same settings of the driver. */
+    public Session connectDirectly(TestNode server, String user, String password, String database)
+            throws SQLException {
+        return connect(server.host().clientAddress(), user, password, database);
     }
 
     public boolean readsFromStandby() throws SQLException {
@@ -221,13 +234,17 @@ public final class TestPooler implements AutoCloseable {
     }
 
     private Session connect(int port, String user, String password, String database) throws SQLException {
+        return connect(host.address() + ":" + port, user, password, database);
+    }
+
+    private Session connect(String address, String user, String password, String database) throws SQLException {
         Properties properties = new Properties();
         properties.setProperty("user", user);
         properties.setProperty("password", password);
         properties.setProperty("socketTimeout", "120");
         properties.setProperty("prepareThreshold", preparesStatements ? "1" : "0");
         return new Session(DriverManager.getConnection(
-                "jdbc:postgresql://" + host.address() + ":" + port + "/" + database, properties));
+                "jdbc:postgresql://" + address + "/" + database, properties));
     }
 
     /** The variables with which libpq connects as the application. */

@@ -73,6 +73,16 @@ final class RoutesTest extends RoutesFixture {
     }
 
     @Test
+    void when_poolers_reconnect_after_a_migration_then_reads_avoid_standbys_that_lack_it() {
+        seeHealthyCluster();
+        routes.forgetPositions();
+        see(A, new ServerView(State.PRIMARY, 2, 200), 1);
+        assertEquals(to(A), reads());
+        see(C, new ServerView(State.STANDBY, 2, 200), 2);
+        assertEquals(to(C), reads());
+    }
+
+    @Test
     void when_there_was_no_primary_for_the_maximum_lag_then_reads_wait() {
         seeHealthyCluster();
         see(A, ServerView.withoutAnswer(State.UNREACHABLE), MAX_LAG + 1);

@@ -311,16 +311,19 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    void when_a_transaction_stays_open_beyond_the_limit_then_only_it_fails() throws Exception {
+    void when_a_transaction_stays_open_beyond_the_limit_then_it_fails_in_the_fourth_pause() throws Exception {
         long logged = old.logged(NOT_READY);
+        long resumed = old.logged("letting the poolers resume");
         try (Session open = begin();
                 Session idle = pooler.connect()) {
             Future<Void> waiting = pauseAndInsert(idle);
-            withTimeout("100ms", waiting::get);
+            withTimeout("1s", () -> cluster.successorOf(old));
+            waiting.get();
             assertThrows(SQLException.class, open.connection()::commit);
             assertEquals("waited", idle.text("SELECT name FROM item"));
         }
         assertEquals(logged + 1, old.logged(NOT_READY));
+        assertEquals(resumed + 3, old.logged("letting the poolers resume"));
     }
 
     @Test

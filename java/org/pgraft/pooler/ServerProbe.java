@@ -1,0 +1,57 @@
+package org.pgraft.pooler;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.Socket;
+import java.net.UnknownHostException;
+import java.util.Arrays;
+import java.util.List;
+
+/**
+ * Tells a lost server from a busy one. The kernel accepts connections for a server that is busy or frozen, but not for
+ * one whose machine or network is gone.
+ *
+ * <p>TCP keepalives end the connections to a lost server only if they have no data on the way. {@code tcp_user_timeout}
+ * would end the others, but also each connection whose peer does not read for that time, such as a {@code COPY} that
+ * waits for a lock.
+ *
+ * <p>Not thread-safe.
+ */
+final class ServerProbe {
+    /** The kernel repeats a lost request after a second. */
+    private static final int CONNECT_MILLIS = 1500;
+
+    private final Address server;
+    private List<InetAddress> addresses = List.of();
+
+    ServerProbe(Address server) {
+        this.server = server;
+    }
+
+    /** Looks up the name before a session. It can have another address, or none, when the server is lost. */
+    void lookUp() {
+        try {
+            addresses = Arrays.asList(InetAddress.getAllByName(server.host()));
+        } catch (UnknownHostException e) {
+            // The login reports this. Open connections still use the last addresses.
+        }
+    }
+
+    /** The addresses of the server that accept no connection. Takes up to 1.5 seconds for each. */
+    List<InetSocketAddress> lost() {
+        return addresses.stream()
+                .map(address -> new InetSocketAddress(address, server.port()))
+                .filter(address -> !accepts(address))
+                .toList();
+    }
+
+    private static boolean accepts(InetSocketAddress address) {
+        try (Socket socket = new Socket()) {
+            socket.connect(address, CONNECT_MILLIS);
+            return true;
+        } catch (IOException e) {
+            return false;
+        }
+    }
+}
