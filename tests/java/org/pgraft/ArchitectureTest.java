@@ -35,6 +35,7 @@ final class ArchitectureTest {
             "shared.os",
             "shared.postgres",
             "shared.credentials",
+            "shared.cluster",
             "node.proto",
             "node.protocol",
             "node.settings",

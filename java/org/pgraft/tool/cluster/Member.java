@@ -173,16 +173,6 @@ public record Member(Row row) {
         return row.is("eligible");
     }
 
-    /** Whether it is known to lack a locale or a library that the primary has. */
-    boolean lacking() {
-        return row.values().get("lacks") != null;
-    }
-
-    /** The names of the voters to which it cannot connect; null if none is known. */
-    String unreached() {
-        return row.text("unreached");
-    }
-
     /** Whether it works, and its name on Debian still has the old release. */
     public boolean isMisnamed() {
         return works() && "misnamed".equals(row.text("cutover"));

@@ -22,6 +22,7 @@ public record Members(List<Member> all) {
     /** Without a leader, {@code is_leader} still shows the last one. Of two columns with one name, the last counts. */
     private static final String QUERY = """
         SELECT s.*, s.priority > 0 AS eligible, coalesce(m.name, m.node_id::text) AS server_name,
+            s.lag_bytes > pg_size_bytes(current_setting('pgraft.max_failover_lag')) AS behind,
             (SELECT string_agg(coalesce(o.name, 'n' || o.node_id), ', ' ORDER BY o.node_id) FROM pgraft_members() o
               WHERE o.is_voter AND s.connections -> o.node_id::text = 'false') AS unreached,
             CASE current_setting('pgraft.failover') WHEN 'on' THEN current_setting('pgraft.durability') END durability,

@@ -16,12 +16,18 @@ final class FaultToleranceTest {
     private static final Machine PRIMARY = new Machine("leader", "healthy", "running", false, true);
     private static final Machine STANDBY = new Machine("follower", "healthy", "streaming", true, true);
     private static final Machine BEHIND = new Machine("follower", "healthy", "streaming", false, true);
+    private static final Machine FAR_BEHIND = new Machine("follower", "healthy", "streaming", false, true, true);
     private static final Machine NEVER_PRIMARY = new Machine("follower", "healthy", "streaming", false, false);
     private static final Machine LEARNER = new Machine("learner", "healthy", "streaming", false, true);
     private static final Machine WITNESS = new Machine("follower", "healthy", "voting", false, false);
     private static final Machine DOWN = new Machine("follower", "unreachable", "unreachable", true, false);
 
-    private record Machine(String raftRole, String health, String state, boolean synchronous, boolean eligible) {}
+    private record Machine(
+            String raftRole, String health, String state, boolean synchronous, boolean eligible, boolean behind) {
+        Machine(String raftRole, String health, String state, boolean synchronous, boolean eligible) {
+            this(raftRole, health, state, synchronous, eligible, false);
+        }
+    }
 
     @Test
     void when_fewer_than_three_members_vote_then_it_says_how_many_are_missing() {
@@ -44,6 +50,13 @@ final class FaultToleranceTest {
         assertWarns("no standby can take over", of("quorum", PRIMARY, BEHIND, WITNESS));
         assertTrue(of("async", PRIMARY, BEHIND, WITNESS).survives());
         assertWarns("no standby can take over", of("async", PRIMARY, NEVER_PRIMARY, WITNESS));
+    }
+
+    @Test
+    void when_all_asynchronous_standbys_lag_too_much_for_a_promotion_then_it_warns() {
+        assertWarns("exceeds pgraft.max_failover_lag", of("async", PRIMARY, FAR_BEHIND, FAR_BEHIND));
+        assertTrue(of("async", PRIMARY, FAR_BEHIND, BEHIND).survives());
+        assertTrue(of("quorum", PRIMARY, FAR_BEHIND, STANDBY).survives());
     }
 
     @Test
@@ -75,7 +88,9 @@ final class FaultToleranceTest {
             row.put("synchronous", machine.synchronous());
             row.put("eligible", machine.eligible());
             row.put("durability", durability);
-            List.of("restart", "pause", "unreached", "site", "site_state").forEach(column -> row.put(column, null));
+            row.put("behind", machine.behind());
+            List.of("restart", "pause", "lacks", "unreached", "site", "site_state")
+                    .forEach(column -> row.put(column, null));
             members.add(new Member(new Row(row)));
         }
         return FaultTolerance.of(new Members(members));
