@@ -68,6 +68,7 @@ import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.settings.ClusterMember;
+import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.TlsAcceptor;
@@ -499,6 +500,11 @@ public final class Engine {
         return current != null
                 ? current.serverHealth()
                 : settings.failover().enabled() ? Optional.of(ServerHealth.STARTING) : Optional.empty();
+    }
+
+    /** The settings of failover with which this node has started. */
+    public FailoverSettings failoverSettings() {
+        return settings.failover();
     }
 
     /** What keeps the configuration of the server; empty before the node participates. */

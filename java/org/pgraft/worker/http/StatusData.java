@@ -16,6 +16,7 @@ import org.pgraft.database.status.FailoverOverview.Election;
 import org.pgraft.database.status.FailoverOverview.Now;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
+import org.pgraft.shared.cluster.Survival;
 import org.pgraft.worker.engine.Engine;
 import org.pgraft.worker.shmem.DoctorPage;
 import org.pgraft.worker.shmem.PoolerPage;
@@ -74,6 +75,12 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                 now.map(Now::timeline).filter(timeline -> timeline > 0).orElse(null));
         page.put("copies", now.map(Now::copies).filter(copies -> copies > 0).orElse(null));
         page.put("paused", now.map(Now::paused).orElse(null));
+        page.put("durability", StatusVerdict.durability(engine.failoverSettings()));
+        final Survival survival = StatusVerdict.of(status, engine.failoverSettings(), now);
+        page.put("survives_failure", survival.survives());
+        page.put("verdict", survival.verdict());
+        page.put("verdict_detail", survival.reason());
+        page.put("verdict_hint", survival.hint());
         page.put("members", members(status, now));
         page.put("elections", latest(failover.elections()));
         page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
@@ -109,7 +116,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                 .orElse(Integer.toString(node));
     }
 
-    private static String name(MemberStatus member) {
+    static String name(MemberStatus member) {
         return member.name().isEmpty() ? Integer.toString(member.nodeId()) : member.name();
     }
 
@@ -125,14 +132,13 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
 
     /** The health of a member, and the columns of {@code pgraft.failover_status}. */
     private static Map<String, Object> member(MemberStatus member, String version, List<Map<String, String>> servers) {
-        final Map<String, String> server = servers.stream()
-                .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
-                .findFirst()
-                .orElse(Map.of());
+        final Map<String, String> server = server(member, servers);
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("name", name(member));
         fields.put("health", member.health().name().toLowerCase(Locale.ROOT));
         fields.put("version", version);
+        fields.put("voter", member.voter());
+        fields.put("replay_held", server.containsKey("replay_held") ? typed(server.get("replay_held")) : null);
         SERVER_FIELDS.forEach(
                 column -> fields.put(column, server.containsKey(column) ? typed(server.get(column)) : null));
         // The name of a site can consist of digits.
@@ -141,6 +147,14 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
                 "since",
                 (column, since) -> time(Instant.parse(server.get(column)).toEpochMilli()));
         return fields;
+    }
+
+    /** The leader's row for the server of a member; empty if there is none. */
+    static Map<String, String> server(MemberStatus member, List<Map<String, String>> servers) {
+        return servers.stream()
+                .filter(each -> Integer.toString(member.nodeId()).equals(each.get("node_id")))
+                .findFirst()
+                .orElse(Map.of());
     }
 
     /** The leader sends all values as text. */

@@ -13,6 +13,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
@@ -25,12 +26,15 @@ import org.pgraft.harness.FailoverCluster.Data;
 import org.pgraft.harness.Prometheus;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The status page of the metrics port and its data, during failovers. */
 @Tag("ci")
 final class LiveStatusTest extends ClusterTest {
     private static final String TOKEN = "secret";
+    private static final String SURVIVES = "The cluster can survive the failure of a server";
+    private static final String AT_RISK = "The cluster cannot survive the failure of a server";
 
     private final HttpClient client = HttpClient.newHttpClient();
 
@@ -63,6 +67,7 @@ final class LiveStatusTest extends ClusterTest {
                 JsonObject data = read(node);
                 return data.get("copies").getAsInt() == 2
                         && data.get("serving").getAsBoolean()
+                        && data.get("survives_failure").toString().equals("true")
                         && data.get("primary")
                                 .getAsString()
                                 .equals(cluster.primary().name());
@@ -85,6 +90,11 @@ final class LiveStatusTest extends ClusterTest {
                     && election.get("outage_seconds").getAsDouble() > 0;
         });
         awaitSameAsViews(last);
+        Await.value(
+                "the cluster cannot survive another failure",
+                () -> read(last),
+                data -> data.get("survives_failure").toString().equals("false")
+                        && data.get("verdict_detail").toString().contains(lost.name() + " is unreachable"));
 
         int elections = read(last).getAsJsonArray("elections").size();
         cluster.kill(next);
@@ -95,7 +105,7 @@ final class LiveStatusTest extends ClusterTest {
                         && data.get("detail").getAsString().contains("no response from")
                         && data.get("hint").getAsString().startsWith("Start PostgreSQL on "));
         assertEquals(last.name(), alone.get("member").getAsString());
-        for (String unknown : new String[] {"primary", "serving", "timeline", "copies", "paused"}) {
+        for (String unknown : new String[] {"primary", "serving", "timeline", "copies", "paused", "survives_failure"}) {
             assertTrue(alone.get(unknown).isJsonNull(), () -> unknown + " in " + alone);
         }
         for (JsonElement member : alone.getAsJsonArray("members")) {
@@ -155,8 +165,10 @@ final class LiveStatusTest extends ClusterTest {
                 node + " shows the same servers as SQL",
                 () -> without("health", read(node).getAsJsonArray("members")).equals(view(node, """
                     SELECT json_agg(to_jsonb(s) || jsonb_build_object('since',
-                      to_char(since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), 'version', m.version)
-                      ORDER BY name) FROM pgraft.failover_status s JOIN pgraft_members() m USING (name)\
+                      to_char(s.since AT TIME ZONE 'UTC', 'YYYY-MM-DD"T"HH24:MI:SS"Z"'), 'version', m.version,
+                      'voter', m.is_voter, 'replay_held', f.replay_held) ORDER BY name)
+                    FROM pgraft.failover_status s JOIN pgraft_members() m USING (name)
+                      JOIN pgraft_failover_status() f USING (name)\
                     """)));
         Await.until(
                 node + " shows the same elections as SQL",
@@ -181,42 +193,131 @@ final class LiveStatusTest extends ClusterTest {
 
     @Test
     @Tag("long")
-    void when_the_primary_fails_then_an_open_page_shows_the_next_one() throws Exception {
+    void when_servers_lag_and_fail_then_the_first_screen_has_the_verdict_and_the_advice() throws Exception {
         Assumptions.assumeTrue(Browser.installed(), "Chromium is not installed");
         FailoverCluster cluster = started();
-        TestNode lost = cluster.primary();
+        TestNode first = cluster.primary();
         TestNode shown = cluster.standbys().get(0);
+        TestNode other = cluster.standbys().get(1);
         try (Browser browser = Browser.start(directory)) {
             browser.open("http://anybody:" + TOKEN + "@" + addresses.get(shown) + "/status");
-            awaitText(browser, lost.name() + " is the primary.");
-            assertEquals(
-                    "heading " + lost.name() + ": primary",
-                    browser.accessible("#members > li:nth-child(" + lost.number() + ") h3"));
+            awaitSummary(browser, "good", SURVIVES, first.name() + " is the primary and accepts writes", "");
+            awaitText(browser, "standby, streams from " + first.name());
+            assertEquals("rowheader " + first.name(), browser.accessible("#members th"));
             assertTrue(browser.accessible("#summary").startsWith("status"), "screen readers announce changes");
-            assertFalse(browser.text().contains("Poolers"));
-            try (Session agent = shown.connect()) {
-                Await.until("the page shows a pooler, and its name as text", () -> {
-                    agent.run("SELECT pgraft_pooler_poll('<b>web</b>', version => 'PgBouncer 1.24.1', paused => true,"
-                            + " waiting_clients => 7)");
-                    return browser.text().contains("<b>web</b>\tpaused\t7");
-                });
-                awaitText(browser, "<b>web</b>\tno report since");
-                assertReadable(browser, 1280, 800);
-                assertReadable(browser, 360, 740);
+            assertPoolerIsText(browser, shown);
+
+            other.rows("SELECT pg_wal_replay_pause()");
+            for (int segment = 0; segment < 18; segment++) {
+                first.rows("SELECT pg_current_xact_id(), pg_switch_wal()");
+            }
+            awaitSummary(browser, "warn", SURVIVES + ", but", "MB behind the primary", "pg_wal_replay_resume()");
+            other.rows("SELECT pg_wal_replay_resume()");
+            cluster.awaitRecordedQuorum();
+
+            cluster.kill(other);
+            awaitSummary(browser, "bad", AT_RISK, other.name() + " is unreachable", "on " + other.name());
+            assertEquals(other.name(), text(browser, "#members tr.bad th"));
+            String warning = AT_RISK + ": " + other.name() + " is unreachable. " + text(browser, "#advice");
+            Await.value(
+                    "pgraft status has the same verdict",
+                    () -> Tool.through(first).run("status").text(),
+                    text -> text.contains(warning));
+            cluster.start(other);
+            cluster.awaitRecordedQuorum();
+
+            if (cluster.cluster().isolationObstacle().isEmpty()) {
+                cluster.cluster().isolate(shown);
+                awaitSummary(browser, "down", "The cluster is down, or " + shown.name() + " is cut off", "", "Open");
+                cluster.cluster().heal();
             }
 
-            cluster.kill(lost);
-            TestNode next = Await.value("another server takes over", cluster::primary, found -> !found.equals(lost));
-            awaitText(browser, next.name() + " is the primary.");
-            awaitText(
-                    browser,
-                    next.name() + " became the primary after " + lost.name()
-                            + ". Reason: the primary did not respond.");
-            awaitText(browser, "unreachable");
+            cluster.makePrimary(first);
+            cluster.awaitRecordedQuorum();
+            cluster.kill(first);
+            TestNode next = cluster.successorOf(first);
+            String change = next.name() + " took over from " + first.name();
+            awaitSummary(browser, "bad", AT_RISK, change, "Start PostgreSQL on " + first.name());
+            assertTrue(text(browser, "#elections li").contains("Failover: the primary did not respond"));
+            assertOnFirstScreen(browser, "#elections li");
 
+            cluster.kill(other);
+            awaitSummary(browser, "down", "The cluster is down, or", "no response from", "Start PostgreSQL on");
+            assertFalse(text(browser, "#members").contains("primary"));
+
+            cluster.start(first);
+            awaitText(browser, "primary, accepts writes");
+            assertLongTextsFit(browser, read(shown));
             cluster.kill(shown);
-            awaitText(browser, "No answer since");
+            awaitSummary(browser, "unknown", "The state of the cluster is unknown", "No answer", "another member");
+            assertFalse(text(browser, "#members").contains("primary"));
         }
+    }
+
+    private static void assertPoolerIsText(Browser browser, TestNode shown) throws Exception {
+        assertFalse(browser.text().contains("Poolers"));
+        try (Session agent = shown.connect()) {
+            Await.until("the page shows a pooler, and its name as text", () -> {
+                agent.run("SELECT pgraft_pooler_poll('<b>web</b>', version => 'PgBouncer 1.24.1', paused => true,"
+                        + " waiting_clients => 7)");
+                return browser.text().contains("<b>web</b>\tpaused\t7");
+            });
+            awaitText(browser, "<b>web</b>\tno report since");
+            assertReadable(browser, 1280, 800);
+            assertReadable(browser, 360, 740);
+        }
+    }
+
+    /** Lets the page read real data with long names and a long error message, which all look like markup. */
+    private static void assertLongTextsFit(Browser browser, JsonObject data) throws Exception {
+        data.addProperty("survives_failure", false);
+        data.addProperty("verdict", AT_RISK);
+        data.addProperty("verdict_detail", "<img src=x> ".repeat(200));
+        data.addProperty("verdict_hint", "Run <img src=x>.");
+        String changed = data.toString().replaceAll("\\bn\\d\\b", "<img>" + "w".repeat(56) + "$0");
+        browser.value("(window.realFetch = fetch, window.fetch = async () => Response.json(" + changed + "), 0)");
+        Await.value("the page shows the data", () -> text(browser, "#advice"), "Run <img src=x>."::equals);
+        assertOnFirstScreen(browser, "#verdict, #advice");
+        assertEquals(0, browser.value("document.images.length").getAsInt());
+        browser.value("(window.fetch = realFetch, 0)");
+    }
+
+    /** Waits for a verdict. It is on the first screen, together with the advice and the members. */
+    private static void awaitSummary(Browser browser, String tone, String verdict, String reason, String advice)
+            throws Exception {
+        Await.value(
+                "the page shows: " + String.join(" / ", tone, verdict, reason, advice),
+                () -> List.of(
+                        browser.value("document.getElementById('summary').className")
+                                .getAsString(),
+                        text(browser, "#verdict"),
+                        text(browser, "#reason"),
+                        text(browser, "#advice")),
+                found -> found.get(0).equals(tone)
+                        && found.get(1).startsWith(verdict)
+                        && found.get(2).contains(reason)
+                        && found.get(3).contains(advice));
+        assertOnFirstScreen(browser, "#verdict, #advice, #members");
+    }
+
+    private static void assertOnFirstScreen(Browser browser, String selectors) throws Exception {
+        for (int[] screen : new int[][] {{390, 844}, {1200, 900}}) {
+            browser.emulate(screen[0], screen[1], false);
+            for (String selector : selectors.split(", ", -1)) {
+                JsonObject box = browser.value("document.querySelector('" + selector + "').getBoundingClientRect()")
+                        .getAsJsonObject();
+                assertTrue(
+                        box.get("right").getAsDouble() <= screen[0]
+                                && box.get("bottom").getAsDouble() <= screen[1],
+                        () -> selector + " is at " + box + " on a screen of " + screen[0]);
+            }
+            assertTrue(browser.value("document.documentElement.scrollWidth").getAsInt() <= screen[0], "too wide");
+        }
+    }
+
+    private static String text(Browser browser, String selector) throws Exception {
+        return browser.value("document.querySelector('" + selector + "').textContent")
+                .getAsString();
     }
 
     private static void awaitText(Browser browser, String text) throws InterruptedException {
