@@ -35,6 +35,11 @@ members:
   env: []
   volumes: []
   volumeMounts: []
+  # For the pods. A change restarts them in turn.
+  podLabels: {}
+  podAnnotations: {}
+  affinity: {}
+  priorityClassName: ""
 
 poolers:
   count: 2
@@ -43,6 +48,15 @@ poolers:
   # The content of local.ini, with your settings of PgBouncer, such as "default_pool_size = 50". A change restarts
   # the poolers.
   settings: ""
+  # As for the members.
+  podLabels: {}
+  podAnnotations: {}
+  affinity: {}
+  priorityClassName: ""
+
+# For all objects and pods, but not for the claims of volumes.
+commonLabels: {}
+commonAnnotations: {}
 
 # The members have different values of this label of the nodes, if there are enough. So have the poolers.
 topologyKey: kubernetes.io/hostname

@@ -14,6 +14,28 @@ app.kubernetes.io/instance: {{ include "pgraft.name" (first .) | quote }}
 app.kubernetes.io/component: {{ last . }}
 {{- end }}
 
+{{/* The labels and annotations of an object. Takes a list of the context and, optionally, a dict with its own. */}}
+{{- define "pgraft.metadata" -}}
+{{- $own := rest . | first | default dict -}}
+{{- $values := (first .).Values -}}
+labels: {{ merge dict ($own.labels | default dict) ($values.commonLabels | default dict) | toJson }}
+annotations: {{ merge dict ($own.annotations | default dict) ($values.commonAnnotations | default dict) | toJson }}
+{{- end }}
+
+{{/* The same for pods. Takes a list of the context, the annotations of the chart, and the component. */}}
+{{- define "pgraft.podMetadata" -}}
+{{- $values := get (first .).Values (print (last .) "s") -}}
+{{- $selector := include "pgraft.labels" . | fromYaml -}}
+{{- $labels := merge dict ($values.podLabels | default dict) ((first .).Values.commonLabels | default dict) -}}
+{{- range concat (keys $selector) (list "statefulset.kubernetes.io/pod-name" "apps.kubernetes.io/pod-index") }}
+{{- if hasKey $labels . }}
+{{- fail (printf "the chart uses the label %s to identify its pods: remove it from podLabels and commonLabels" .) }}
+{{- end }}
+{{- end }}
+{{- $annotations := merge dict (index . 1) ($values.podAnnotations | default dict) -}}
+{{- include "pgraft.metadata" (list (first .) (dict "labels" (merge $selector $labels) "annotations" $annotations)) }}
+{{- end }}
+
 {{/* The name of a Secret. Takes a list of the context and the key in existingSecrets. */}}
 {{- define "pgraft.secret" -}}
 {{ get (first .).Values.existingSecrets (last .) | default (printf "%s-%s" (include "pgraft.name" (first .)) (last .)) }}
@@ -22,11 +44,18 @@ app.kubernetes.io/component: {{ last . }}
 {{/* What the pods have in common. Takes a list of the context and the component. */}}
 {{- define "pgraft.pod" -}}
 {{- $values := (first .).Values -}}
+{{- $own := get $values (print (last .) "s") -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
 imagePullSecrets: {{ toJson $values.imagePullSecrets }}
 nodeSelector: {{ toJson $values.nodeSelector }}
 tolerations: {{ toJson $values.tolerations }}
+{{- with $own.affinity }}
+affinity: {{ toJson . }}
+{{- end }}
+{{- with $own.priorityClassName }}
+priorityClassName: {{ quote . }}
+{{- end }}
 securityContext:
   {{- $fixed := dict "runAsNonRoot" true "fsGroupChangePolicy" "OnRootMismatch" "seccompProfile" (dict "type" "RuntimeDefault") }}
   {{- merge (deepCopy ($values.podSecurityContext | default dict)) $fixed | toYaml | nindent 2 }}
@@ -51,6 +80,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
   name: {{ include "pgraft.name" (first .) }}-{{ last . }}
+  {{- include "pgraft.metadata" (list (first .)) | nindent 2 }}
 spec:
   maxUnavailable: 1
   selector:

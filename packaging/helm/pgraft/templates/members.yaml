@@ -10,6 +10,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   replicas: {{ $count }}
   # The number of a pod is its node id.
@@ -21,7 +22,7 @@ spec:
     matchLabels: {{- include "pgraft.labels" $member | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "pgraft.labels" $member | nindent 8 }}
+      {{- include "pgraft.podMetadata" (list . dict "member") | nindent 6 }}
     spec:
       {{- include "pgraft.pod" $member | nindent 6 }}
       # pgraft.stop_wait, and time for the handover and the shutdown
@@ -109,6 +110,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-members
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 data:
   members: |
     {{- range untilStep 1 (int (add1 $count)) 1 }}
@@ -126,6 +128,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}-{{ . }}
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   publishNotReadyAddresses: true
   selector: {statefulset.kubernetes.io/pod-name: {{ $name }}-{{ . }}}

@@ -4,6 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}-member
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "pgraft.labels" (list . "member") | nindent 6 }}
@@ -26,6 +27,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: {{ $name }}-pooler
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   podSelector:
     matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 6 }}

@@ -3,7 +3,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include "pgraft.name" . }}
-  labels: {{ toJson .Values.podMonitor.labels }}
+  {{- include "pgraft.metadata" (list $ (dict "labels" .Values.podMonitor.labels)) | nindent 2 }}
 spec:
   selector:
     matchLabels: {{- include "pgraft.labels" (list . "member") | nindent 6 }}

@@ -5,6 +5,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   name: {{ $name }}-pooler
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   replicas: {{ .Values.poolers.count }}
   ordinals: {start: 1}
@@ -14,9 +15,8 @@ spec:
     matchLabels: {{- include "pgraft.labels" $pooler | nindent 6 }}
   template:
     metadata:
-      labels: {{- include "pgraft.labels" $pooler | nindent 8 }}
-      annotations:
-        checksum/settings: {{ sha256sum .Values.poolers.settings | quote }}
+      {{- $checksums := dict "checksum/settings" (sha256sum .Values.poolers.settings) }}
+      {{- include "pgraft.podMetadata" (list . $checksums "pooler") | nindent 6 }}
     spec:
       {{- include "pgraft.pod" $pooler | nindent 6 }}
       # Only the setup has the secret of the members.
@@ -69,6 +69,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ $name }}-pooler
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 data:
   local.ini: {{ quote .Values.poolers.settings }}
 ---
@@ -79,6 +80,7 @@ apiVersion: v1
 kind: Service
 metadata:
   name: {{ $name }}{{ $suffix }}
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 spec:
   selector: {{- include "pgraft.labels" $pooler | nindent 4 }}
   ports:

@@ -11,9 +11,8 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-application
-  annotations:
-    # The volumes also remain, and their database has this password.
-    helm.sh/resource-policy: keep
+  # The volumes also remain, and their database has this password.
+  {{- include "pgraft.metadata" (list $ (dict "annotations" (dict "helm.sh/resource-policy" "keep"))) | nindent 2 }}
 data:
   username: {{ b64enc .Values.user | quote }}
   password: {{ b64enc $password | quote }}
@@ -29,6 +28,7 @@ apiVersion: v1
 kind: Secret
 metadata:
   name: {{ $name }}-members
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 data:
   secret: {{ $stored | default (randAlphaNum 48 | b64enc) | quote }}
 {{- end }}
@@ -40,6 +40,7 @@ kind: Secret
 type: kubernetes.io/tls
 metadata:
   name: {{ $name }}-tls
+  {{- include "pgraft.metadata" (list $) | nindent 2 }}
 data:
   {{- with (lookup "v1" "Secret" $namespace (print $name "-tls")).data }}
   {{- toYaml . | nindent 2 }}
