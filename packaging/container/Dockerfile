@@ -9,11 +9,13 @@ FROM ${BASE} AS installed
 
 COPY postgresql-*-pgraft_*.deb pgraft-pooler_*.deb /tmp/
 # Any user id must be able to create its files in the volumes.
+# HAProxy is for the Helm chart. It comes later, so that its user does not take the id of postgres.
 RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
  && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends /tmp/*.deb \
     libnss-wrapper pgbackrest tini xz-utils zstd \
+ && DEBIAN_FRONTEND=noninteractive apt-get install -y --no-install-recommends haproxy \
  && install -d -o postgres -g postgres /etc/pgraft-pooler \
  && install -d -o postgres -g postgres -m 1777 /var/lib/postgresql /var/lib/pgraft-certificates /run/postgresql \
     /var/spool/pgbackrest /var/log/pgbackrest \

@@ -42,9 +42,13 @@ members:
   priorityClassName: ""
 
 poolers:
+  # At most 8.
   count: 2
   resources:
     requests: {cpu: 100m, memory: 256Mi}
+  # For the HAProxy in each pod.
+  proxyResources:
+    requests: {cpu: 10m, memory: 32Mi}
   # The content of local.ini, with your settings of PgBouncer, such as "default_pool_size = 50". A change restarts
   # the poolers.
   settings: ""
@@ -73,6 +77,8 @@ networkPolicy:
   # The peers that may connect to the poolers. The default is all pods of the namespace.
   clients:
     - podSelector: {}
+  # The peers that may use the Service for the primary, which also admits superusers and roles for replication.
+  primaryClients: []
   # The peers that may read the metrics and the status page, which have no password.
   monitoring: []
 

@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.pooler.ServerView.State;
@@ -38,7 +39,7 @@ final class Routes {
     private final Map<Address, State> answered = new HashMap<>();
 
     private final long maxLagNanos;
-    private final int standbysMax;
+    private final OptionalInt onlyStandby;
 
     private Address lastPrimary;
 
@@ -47,14 +48,14 @@ final class Routes {
 
     private long closedNanos;
 
-    /** @param standbysMax number of standbys that can share the reads */
-    Routes(KnownCluster cluster, long maxLagNanos, int standbysMax) {
+    /** @param onlyStandby which of the usable standbys gets all reads, modulo their number; empty if they share them */
+    Routes(KnownCluster cluster, long maxLagNanos, OptionalInt onlyStandby) {
         this.cluster = cluster;
         for (Address server : cluster.addresses()) {
             views.put(server, cluster.isDistrusted(server) ? UNUSABLE : ServerView.withoutAnswer(State.NOT_ASKED));
         }
         this.maxLagNanos = maxLagNanos;
-        this.standbysMax = standbysMax;
+        this.onlyStandby = onlyStandby;
     }
 
     /** The addresses that the agent must ask. A server that answers has only one. */
@@ -206,13 +207,16 @@ final class Routes {
         final List<Address> near = recent.stream().filter(cluster::isAtOwnSite).toList();
         final boolean primaryIsNear = writes.orElse(List.of()).stream().anyMatch(cluster::isAtOwnSite);
         final List<Address> standbys = near.isEmpty() && !primaryIsNear ? recent : near;
+        if (standbys.isEmpty()) {
+            return writes;
+        }
+        if (onlyStandby.isPresent()) {
+            return Optional.of(List.of(standbys.get(Math.floorMod(onlyStandby.getAsInt(), standbys.size()))));
+        }
         // PgBouncer accepts several hosts, but only one port.
-        return standbys.isEmpty()
-                ? writes
-                : Optional.of(standbys.stream()
-                        .filter(each -> each.port() == standbys.get(0).port())
-                        .limit(standbysMax)
-                        .toList());
+        return Optional.of(standbys.stream()
+                .filter(each -> each.port() == standbys.get(0).port())
+                .toList());
     }
 
     /** Whether a standby has replayed what the primary had at some time within the maximum lag. */

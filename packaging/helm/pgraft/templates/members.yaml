@@ -135,4 +135,5 @@ spec:
   ports:
     - {name: postgres, port: 5432}
     - {name: peer, port: 7001}
+    - {name: metrics, port: 9100}
 {{- end }}

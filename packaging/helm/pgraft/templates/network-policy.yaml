@@ -14,7 +14,7 @@ spec:
       from:
         - podSelector:
             matchLabels: {{- include "pgraft.labels" (list . "member") | nindent 14 }}
-    - ports: [{port: 5432}]
+    - ports: [{port: 5432}, {port: 9100}]
       from:
         - podSelector:
             matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 14 }}
@@ -32,10 +32,19 @@ spec:
   podSelector:
     matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 6 }}
   policyTypes: [Ingress]
-  {{- /* A rule without peers would admit everybody. */}}
-  {{- with .Values.networkPolicy.clients }}
   ingress:
+    # Cancel requests for the clients of this pooler.
+    - ports: [{port: 6432}, {port: 6433}, {port: 6434}]
+      from:
+        - podSelector:
+            matchLabels: {{- include "pgraft.labels" (list . "pooler") | nindent 14 }}
+    {{- /* A rule without peers would admit everybody. */}}
+    {{- with .Values.networkPolicy.clients }}
     - ports: [{port: 6432}, {port: 6433}, {port: 6434}]
       from: {{ toJson . }}
-  {{- end }}
+    {{- end }}
+    {{- with .Values.networkPolicy.primaryClients }}
+    - ports: [{port: 5432}]
+      from: {{ toJson . }}
+    {{- end }}
 {{- end }}

@@ -16,6 +16,7 @@ spec:
   template:
     metadata:
       {{- $checksums := dict "checksum/settings" (sha256sum .Values.poolers.settings) }}
+      {{- $_ := set $checksums "checksum/proxy" (include "pgraft.proxyFiles" . | sha256sum) }}
       {{- include "pgraft.podMetadata" (list . $checksums "pooler") | nindent 6 }}
     spec:
       {{- include "pgraft.pod" $pooler | nindent 6 }}
@@ -38,6 +39,7 @@ spec:
           resources: {{ toJson .Values.poolers.resources }}
           volumeMounts:
             - {name: members, mountPath: /etc/pgraft/members}
+            - {name: proxy, mountPath: /etc/pgraft/peers}
             {{- include "pgraft.poolerMounts" . | nindent 12 }}
       containers:
         - name: pooler
@@ -54,13 +56,41 @@ spec:
             tcpSocket: {port: writes}
             periodSeconds: 2
           volumeMounts:
+            - {name: peers, mountPath: /run/peers}
             {{- include "pgraft.poolerMounts" . | nindent 12 }}
+        - name: proxy
+          {{- include "pgraft.container" . | nindent 10 }}
+          # HAProxy needs complete names. The first search domain is that of the namespace.
+          args:
+            - sh
+            - -c
+            - DOMAIN=`awk '$1 == "search" {print $2}' /etc/resolv.conf` exec haproxy -db -f /etc/haproxy/haproxy.cfg
+          ports:
+            - {name: primary, containerPort: 5432}
+          resources: {{ toJson .Values.poolers.proxyResources }}
+          lifecycle: {preStop: {sleep: {seconds: 5}}}
+          # Until its first checks, HAProxy takes each member for the primary.
+          startupProbe:
+            tcpSocket: {port: primary}
+            initialDelaySeconds: 4
+            periodSeconds: 1
+            failureThreshold: 120
+          volumeMounts:
+            - {name: proxy, mountPath: /etc/haproxy}
+            - {name: peers, mountPath: /run/peers}
       volumes:
         - name: members
           secret: {secretName: {{ include "pgraft.secret" (list . "members") }}, defaultMode: 0440}
         - name: tls
           secret: {secretName: {{ include "pgraft.secret" (list . "tls") }}, defaultMode: 0440}
         - {name: settings, configMap: {name: {{ $name }}-pooler}}
+        - name: proxy
+          projected:
+            sources:
+              - configMap: {name: {{ $name }}-proxy}
+              - downwardAPI:
+                  items: [{path: id, fieldRef: {fieldPath: "metadata.labels['apps.kubernetes.io/pod-index']"}}]
+        - {name: peers, emptyDir: {}}
         - {name: files, emptyDir: {}}
         - {name: run, emptyDir: {}}
         - {name: tmp, emptyDir: {}}

@@ -109,6 +109,75 @@ final class GuideTest {
     }
 
     @Test
+    void when_a_consumer_knows_one_host_then_it_gets_all_changes_across_a_switchover_and_a_kill() throws Exception {
+        install("");
+        follow("primaryClients", "");
+        follow("wal_level", "");
+        db.await(3);
+        try (Session session = db.connect()) {
+            session.run("CREATE TABLE orders (event text)");
+        }
+        String sql = "psql app -XAtc \"%s\"";
+        String create = "SELECT pg_create_logical_replication_slot('orders', 'test_decoding', failover => true)";
+        exec(db.primary(), sql.formatted(create));
+        run("""
+            kubectl create -f - <<END
+            apiVersion: v1
+            kind: Pod
+            metadata: {name: consumer, labels: {app: debezium}}
+            spec:
+              securityContext: {runAsNonRoot: true, runAsUser: 999, seccompProfile: {type: RuntimeDefault}}
+              containers:
+                - name: consumer
+                  image: %s
+                  securityContext: {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+                  args: [pg_recvlogical, --start, --slot=orders, --file=-, --status-interval=1, --fsync-interval=1,
+                         "--dbname=postgresql://debezium:secret@db-primary/app?sslmode=require"]
+            END
+            """.formatted(System.getenv("PGRAFT_IMAGE")));
+        insertAndReceive("start");
+
+        exec("db-1", "pgraft switchover " + (db.primary().equals("db-1") ? "db-2" : "db-1"));
+        insertAndReceive("switchover");
+
+        db.await(3);
+        String primary = db.primary();
+        for (String pod : List.of("db-1", "db-2", "db-3")) {
+            String ready = "SELECT count(*) FROM pg_replication_slots WHERE failover AND synced AND NOT temporary";
+            Await.until(pod + " has a copy of the slot", () -> {
+                exec(primary, sql.formatted("SELECT pg_log_standby_snapshot()"));
+                return pod.equals(primary) || exec(pod, sql.formatted(ready)).equals("1");
+            });
+        }
+        // As with a lost node, nothing tells the consumer that its connection has ended.
+        String rules = "for side in -s -d; do iptables -t mangle %s FORWARD $side "
+                + run("kubectl get pod " + primary + " -o jsonpath={.status.podIP}") + " -j DROP; done";
+        run(rules.formatted("-I"));
+        try {
+            attempt("kubectl exec " + primary + " -- bash -c 'kill -KILL -1'");
+            Await.until("another member is the primary", () -> !db.primary().equals(primary));
+            insertAndReceive("kill");
+        } finally {
+            run(rules.formatted("-D"));
+        }
+
+        exec(db.primary(), sql.formatted("CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'secret'"));
+        String login = "psql postgresql://admin:secret@%s/app?sslmode=require -XAtc 'SELECT pg_is_in_recovery()'";
+        assertEquals("f", exec("consumer", login.formatted("db-primary")));
+        assertNotEquals(0, attempt("kubectl exec consumer -- " + login.formatted("db")).status());
+    }
+
+    private void insertAndReceive(String event) throws Exception {
+        try (Session session = db.connect()) {
+            session.run("INSERT INTO orders VALUES (?)", event);
+        }
+        Await.value(
+                "the consumer has the row",
+                () -> run("sleep 1; kubectl logs consumer"),
+                log -> log.contains("INSERT: event[text]:'" + event + "'"));
+    }
+
+    @Test
     void when_a_table_is_dropped_then_a_backup_restores_it() throws Exception {
         install("");
         Files.writeString(directory.resolve("pgbackrest.conf"), block("repo1-path"));

@@ -80,6 +80,38 @@ final class PodFailuresTest {
     }
 
     @Test
+    void when_statements_are_canceled_at_once_then_each_one_ends_also_after_a_restart_and_scaling() throws Exception {
+        String survivor = "kubectl get pod db-pooler-2 -o jsonpath={.metadata.uid}";
+        String before = run(survivor);
+        try {
+            cancelThroughEachService();
+
+            run("kubectl delete pod db-pooler-1");
+            DB.await(3);
+            cancelThroughEachService();
+
+            try (Cancels old = new Cancels(DB, "db")) {
+                DB.upgrade("--set poolers.count=3");
+                DB.await(3);
+                old.assertAllArrive();
+            }
+            cancelThroughEachService();
+        } finally {
+            DB.upgrade("--set poolers.count=2");
+            DB.await(3);
+        }
+        assertEquals(before, run(survivor));
+    }
+
+    private static void cancelThroughEachService() throws Exception {
+        for (String service : List.of("db", "db-read", "db-session")) {
+            try (Cancels cancels = new Cancels(DB, service)) {
+                cancels.assertAllArrive();
+            }
+        }
+    }
+
+    @Test
     void when_the_members_are_rolled_out_five_times_then_the_application_gets_no_error() throws Exception {
         for (int i = 0; i < 5; i++) {
             assertEquals(List.of(), underLoad("rollout", load -> {

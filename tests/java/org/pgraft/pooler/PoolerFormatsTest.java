@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.formats.Formats;
@@ -45,7 +46,8 @@ final class PoolerFormatsTest {
                             6432,
                             6433,
                             6434,
-                            Duration.ofSeconds(10)),
+                            Duration.ofSeconds(10),
+                            OptionalInt.empty()),
                     AgentSettings.read(directory.resolve("agent.conf"), tls));
             KnownCluster known =
                     new KnownCluster(List.of(), "", new ClusterFile(directory.resolve("state/cluster"), SETUP).read());

@@ -3,6 +3,7 @@ package org.pgraft.pooler;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import org.pgraft.pooler.ServerView.State;
 
 /** An agent and the servers a, b and c. The first letter of a host name is its node. With sites, c is at its own. */
@@ -29,7 +30,7 @@ abstract class RoutesFixture {
 
     final void start(String site, Map<String, String> saved, Address... given) {
         cluster = new KnownCluster(List.of(given), site, saved);
-        routes = new Routes(cluster, MAX_LAG, 2);
+        routes = new Routes(cluster, MAX_LAG, OptionalInt.empty());
     }
 
     static Optional<List<Address>> to(Address... servers) {

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
@@ -34,6 +35,17 @@ final class RoutesTest extends RoutesFixture {
         see(A, new ServerView(State.CLOSING, 2, 100), 1);
         assertEquals(to(), routes.forWrites(List.of(A)));
         assertEquals(to(B, C), reads());
+    }
+
+    @Test
+    void when_poolers_use_only_one_standby_then_neighbors_choose_different_ones_while_they_can() {
+        for (int pooler = 1; pooler <= 3; pooler++) {
+            routes = new Routes(cluster, MAX_LAG, OptionalInt.of(pooler));
+            seeHealthyCluster();
+            assertEquals(to(pooler == 2 ? B : C), reads());
+            see(C, ServerView.withoutAnswer(State.UNREACHABLE), 1);
+            assertEquals(to(B), reads());
+        }
     }
 
     @Test
