@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.Properties;
 import org.pgraft.shared.version.Version;
 
@@ -25,7 +24,6 @@ import org.pgraft.shared.version.Version;
  * @param readPort port of the PgBouncer for the standbys
  * @param sessionPort port of the PgBouncer with session pooling
  * @param maxLag a standby is used only if it has all commits that are older than this
- * @param onlyStandby see {@link Routes}; only {@code packaging/container/pooler} sets it
  */
 record AgentSettings(
         String name,
@@ -39,8 +37,7 @@ record AgentSettings(
         int writePort,
         int readPort,
         int sessionPort,
-        Duration maxLag,
-        OptionalInt onlyStandby) {
+        Duration maxLag) {
     /** Reads a file in the format of {@link Properties}, unless it needs a later version. */
     static AgentSettings read(Path file, ServerTls tls) throws IOException {
         final Properties values = new Properties();
@@ -62,10 +59,7 @@ record AgentSettings(
                 Integer.parseInt(value(values, "port")),
                 Integer.parseInt(value(values, "read_port")),
                 Integer.parseInt(value(values, "session_port")),
-                Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))),
-                values.containsKey("only_standby")
-                        ? OptionalInt.of(Integer.parseInt(value(values, "only_standby")))
-                        : OptionalInt.empty());
+                Duration.ofSeconds(Long.parseLong(value(values, "max_lag"))));
     }
 
     private static String value(Properties values, String name) throws IOException {

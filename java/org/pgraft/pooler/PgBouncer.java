@@ -7,7 +7,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -15,7 +14,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.pgraft.pooler.Console.Pool;
 
 /**
@@ -80,9 +78,7 @@ final class PgBouncer {
         this.log = new Log(name);
         final Matcher line = LINE.matcher(Files.exists(file) ? Files.readString(file) : "");
         if (line.matches()) {
-            servers = Arrays.stream(line.group(1).split(","))
-                    .map(host -> new Address(host, Integer.parseInt(line.group(2))))
-                    .toList();
+            servers = List.of(new Address(line.group(1), Integer.parseInt(line.group(2))));
         }
     }
 
@@ -92,7 +88,7 @@ final class PgBouncer {
     }
 
     /**
-     * Sends new transactions to these servers, or holds them back if there is none. After an error, the next call tries
+     * Sends new transactions to the server in the list, or holds them back if it is empty. After an error, the next call tries
      * again.
      *
      * @param urgent whether a server that is in use has failed, so that logins in progress may never end
@@ -152,8 +148,7 @@ final class PgBouncer {
     /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
     private void write(List<Address> route) throws IOException {
         final Path next = file.resolveSibling(file.getFileName() + ".new");
-        final String hosts = route.stream().map(Address::host).collect(Collectors.joining(","));
-        Files.writeString(next, "* = host=" + hosts + " port=" + route.get(0).port() + "\n");
+        Files.writeString(next, "* = host=" + route.get(0).host() + " port=" + route.get(0).port() + "\n");
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         servers = route;
     }

@@ -2,7 +2,6 @@ package org.pgraft.pooler;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.OptionalInt;
 
 /** The main class of the agent. A restart loses nothing, so every unexpected error ends it. */
 public final class PoolerAgent {
@@ -18,8 +17,8 @@ public final class PoolerAgent {
         final Path state = directory.resolve("state");
         final AgentSettings settings =
                 AgentSettings.read(directory.resolve("agent.conf"), ServerTls.read(state.resolve(ServerTls.FILE)));
-        // Before 1.25, PgBouncer compares the certificate of a server with the whole list of hosts.
-        final OptionalInt onlyStandby = settings.tls().verifiesNames() ? OptionalInt.of(0) : settings.onlyStandby();
+        // Names such as app1 and app2 have consecutive values, so their poolers read from different standbys.
+        final int choice = settings.name().hashCode();
         final SessionPort sessions = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));
         start("sessions", sessions::run);
         final ClusterFile file = new ClusterFile(state.resolve("cluster"), settings.setup());
@@ -27,7 +26,7 @@ public final class PoolerAgent {
         new Router(
                         cluster,
                         file,
-                        new Routes(cluster, settings.maxLag().toNanos(), onlyStandby),
+                        new Routes(cluster, settings.maxLag().toNanos(), choice),
                         new PgBouncer("writes", settings.writePort(), state),
                         new PgBouncer("reads", settings.readPort(), state),
                         sessions,

@@ -7,13 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.pooler.ServerView.State;
 
 /**
- * Decides which servers receive writes and reads. An empty list of servers means that clients must wait. No list at all
+ * Decides which server receives writes, and which one reads. An empty list of servers means that clients must wait. No list at all
  * means that the agent does not know enough yet: its start must not disturb a PgBouncer that works, nor resume one that
  * is paused.
  *
@@ -39,7 +38,7 @@ final class Routes {
     private final Map<Address, State> answered = new HashMap<>();
 
     private final long maxLagNanos;
-    private final OptionalInt onlyStandby;
+    private final int choice;
 
     private Address lastPrimary;
 
@@ -48,14 +47,14 @@ final class Routes {
 
     private long closedNanos;
 
-    /** @param onlyStandby which of the usable standbys gets all reads, modulo their number; empty if they share them */
-    Routes(KnownCluster cluster, long maxLagNanos, OptionalInt onlyStandby) {
+    /** @param choice which of the usable standbys gets the reads, modulo their number */
+    Routes(KnownCluster cluster, long maxLagNanos, int choice) {
         this.cluster = cluster;
         for (Address server : cluster.addresses()) {
             views.put(server, cluster.isDistrusted(server) ? UNUSABLE : ServerView.withoutAnswer(State.NOT_ASKED));
         }
         this.maxLagNanos = maxLagNanos;
-        this.onlyStandby = onlyStandby;
+        this.choice = choice;
     }
 
     /** The addresses that the agent must ask. A server that answers has only one. */
@@ -207,16 +206,8 @@ final class Routes {
         final List<Address> near = recent.stream().filter(cluster::isAtOwnSite).toList();
         final boolean primaryIsNear = writes.orElse(List.of()).stream().anyMatch(cluster::isAtOwnSite);
         final List<Address> standbys = near.isEmpty() && !primaryIsNear ? recent : near;
-        if (standbys.isEmpty()) {
-            return writes;
-        }
-        if (onlyStandby.isPresent()) {
-            return Optional.of(List.of(standbys.get(Math.floorMod(onlyStandby.getAsInt(), standbys.size()))));
-        }
-        // PgBouncer accepts several hosts, but only one port.
-        return Optional.of(standbys.stream()
-                .filter(each -> each.port() == standbys.get(0).port())
-                .toList());
+        // With a list of hosts, PgBouncer would send a request to cancel a statement to the wrong one.
+        return standbys.isEmpty() ? writes : Optional.of(List.of(standbys.get(Math.floorMod(choice, standbys.size()))));
     }
 
     /** Whether a standby has replayed what the primary had at some time within the maximum lag. */

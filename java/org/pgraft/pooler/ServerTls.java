@@ -19,7 +19,6 @@ public record ServerTls(String mode, String authority) {
     /** Uses TLS if a server offers it. */
     public static final ServerTls UNVERIFIED = new ServerTls("prefer", "");
 
-    private static final String VERIFY_NAMES = "verify-full";
     private static final Pattern TEXT =
             Pattern.compile("server_tls_sslmode = (\\S+)\n(?:server_tls_ca_file = (.+)\n)?");
 
@@ -30,7 +29,7 @@ public record ServerTls(String mode, String authority) {
 
     /** Another authority can sign other servers, too. */
     public static ServerTls byNames(Path authority) {
-        return new ServerTls(VERIFY_NAMES, authority.toString());
+        return new ServerTls("verify-full", authority.toString());
     }
 
     static ServerTls read(Path file) throws IOException {
@@ -44,10 +43,6 @@ public record ServerTls(String mode, String authority) {
     /** Whether a server needs a certificate of the authority. */
     public boolean verifies() {
         return !authority.isEmpty();
-    }
-
-    boolean verifiesNames() {
-        return mode.equals(VERIFY_NAMES);
     }
 
     /** The content of {@link #FILE}. */

@@ -66,12 +66,12 @@ final class KnownClusterTest extends RoutesFixture {
         seeHealthyCluster();
         see(outside, STANDBY, 0);
         assertEquals(Set.of(outside, A, C), routes.contacts());
-        assertEquals(to(outside, C), reads());
+        assertEquals(to(outside), reads());
         assertEquals(State.STANDBY, routes.state(B));
 
         see(outside, DOWN, 1);
         see(B, STANDBY, 1);
-        assertEquals(to(B, C), reads());
+        assertEquals(to(B), reads());
     }
 
     @Test

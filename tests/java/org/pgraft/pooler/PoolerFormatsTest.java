@@ -10,7 +10,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.formats.Formats;
@@ -46,8 +45,7 @@ final class PoolerFormatsTest {
                             6432,
                             6433,
                             6434,
-                            Duration.ofSeconds(10),
-                            OptionalInt.empty()),
+                            Duration.ofSeconds(10)),
                     AgentSettings.read(directory.resolve("agent.conf"), tls));
             KnownCluster known =
                     new KnownCluster(List.of(), "", new ClusterFile(directory.resolve("state/cluster"), SETUP).read());
@@ -58,8 +56,8 @@ final class PoolerFormatsTest {
     }
 
     @Test
-    void when_a_committed_route_is_read_then_it_has_its_servers(@TempDir Path temp) throws Exception {
-        List<Address> route = List.of(FIRST, new Address("db2.example", FIRST.port()));
+    void when_a_committed_route_is_read_then_it_has_its_server(@TempDir Path temp) throws Exception {
+        List<Address> route = List.of(FIRST);
         Formats.check(
                 "route",
                 temp,

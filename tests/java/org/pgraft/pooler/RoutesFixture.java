@@ -3,7 +3,6 @@ package org.pgraft.pooler;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import org.pgraft.pooler.ServerView.State;
 
 /** An agent and the servers a, b and c. The first letter of a host name is its node. With sites, c is at its own. */
@@ -30,7 +29,7 @@ abstract class RoutesFixture {
 
     final void start(String site, Map<String, String> saved, Address... given) {
         cluster = new KnownCluster(List.of(given), site, saved);
-        routes = new Routes(cluster, MAX_LAG, OptionalInt.empty());
+        routes = new Routes(cluster, MAX_LAG, 0);
     }
 
     static Optional<List<Address>> to(Address... servers) {

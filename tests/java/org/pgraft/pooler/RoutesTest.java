@@ -4,7 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.pooler.ServerView.State;
@@ -34,13 +33,13 @@ final class RoutesTest extends RoutesFixture {
         assertEquals(to(A), routes.forWrites(List.of()));
         see(A, new ServerView(State.CLOSING, 2, 100), 1);
         assertEquals(to(), routes.forWrites(List.of(A)));
-        assertEquals(to(B, C), reads());
+        assertEquals(to(B), reads());
     }
 
     @Test
-    void when_poolers_use_only_one_standby_then_neighbors_choose_different_ones_while_they_can() {
+    void when_there_are_several_poolers_then_neighbors_read_from_different_standbys_while_they_can() {
         for (int pooler = 1; pooler <= 3; pooler++) {
-            routes = new Routes(cluster, MAX_LAG, OptionalInt.of(pooler));
+            routes = new Routes(cluster, MAX_LAG, pooler);
             seeHealthyCluster();
             assertEquals(to(pooler == 2 ? B : C), reads());
             see(C, ServerView.withoutAnswer(State.UNREACHABLE), 1);
@@ -77,7 +76,7 @@ final class RoutesTest extends RoutesFixture {
         seeHealthyCluster();
         see(A, new ServerView(State.PRIMARY, 2, 200), 1);
         see(C, new ServerView(State.STANDBY, 2, 200), MAX_LAG);
-        assertEquals(to(B, C), reads());
+        assertEquals(to(B), reads());
         see(A, new ServerView(State.PRIMARY, 2, 300), MAX_LAG + 1);
         assertEquals(to(C), reads());
         see(A, new ServerView(State.PRIMARY, 2, 400), MAX_LAG + 2);

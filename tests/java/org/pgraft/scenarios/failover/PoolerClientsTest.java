@@ -13,6 +13,7 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
+import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -189,6 +190,18 @@ final class PoolerClientsTest extends ClusterTest {
         assertEquals(List.of(), load.errors(), pooler::log);
         try (Session session = pooler.connect()) {
             assertEquals("42501", session.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
+        }
+    }
+
+    @Test
+    void when_reads_are_canceled_then_each_request_reaches_the_standby_of_its_statement() throws Exception {
+        try (Session reader = pooler.connectForReads();
+                Statement statement = reader.connection().createStatement()) {
+            statement.setQueryTimeout(1);
+            for (int i = 0; i < 4; i++) {
+                SQLException error = assertThrows(SQLException.class, () -> statement.execute("SELECT pg_sleep(30)"));
+                assertEquals("57014", error.getSQLState());
+            }
         }
     }
 
