@@ -81,7 +81,8 @@ $$),
                ELSE ' is ' || health END,
            CASE health
                WHEN 'reinstalled' THEN format('Put the old directory back. If it is lost, run pgraft join --replace %s'
-                   ' on its machine, or on another member: SELECT pgraft_replace_node(%s, %s, %L, %s)',
+                   ' on its machine. Without pgraft init, as in containers, run on another member:'
+                   ' SELECT pgraft_replace_node(%s, %s, %L, %s)',
                    member, node_id, node_id, address, port)
                WHEN 'lagging' THEN
                    'See the server log, also that of the leader. A member that was down needs time to catch up.'

@@ -29,6 +29,10 @@ import org.pgraft.tool.sql.Session;
  * @param node its settings at the start of the command; empty unless this tool has configured it
  */
 record Machine(LocalServer server, Optional<Node> node, NodeFiles files, CredentialsDirectory credentials) {
+    private static final String WITHOUT_INIT = "In containers, and in other clusters that are set up by settings, add a"
+            + " server with pgraft_add_node(). To restore a member, start it with empty directories, and run the call"
+            + " of pgraft_replace_node() that pgraft doctor then shows on another member.";
+
     /** Exists while {@code leave} has not finished. */
     Path leaving() {
         return credentials.path().resolve("leaving");
@@ -49,7 +53,7 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     static ToolException notSetUp() {
         return ToolException.failed(
                 "neither pgraft init nor pgraft join has set up this server",
-                "Run this command on a machine where one of them has.");
+                "Run this command on a machine where one of them has. " + WITHOUT_INIT);
     }
 
     boolean usesCredentials() throws IOException, InterruptedException {
@@ -67,8 +71,7 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
             }
             throw ToolException.failed(
                     "this server is a member of a cluster that was set up by settings",
-                    "Add servers to it with pgraft_add_node(), or first remove pgraft as the guide"
-                            + " \"Uninstall\" describes.");
+                    WITHOUT_INIT + " To use this command, first remove pgraft as the guide \"Uninstall\" describes.");
         }
     }
 
