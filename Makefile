@@ -241,7 +241,7 @@ analyze: | require-server require-jdk ## run the static analysis of Java and C
 lint: all ## check the layout of all sources, the scripts and the man pages
 	tests/style
 	shellcheck -x -P scripts scripts/* .ci/run tests/*/run tests/assertions/server \
-		$(addprefix packaging/container/,entrypoint first-start pooler lib.sh) \
+		$(addprefix packaging/container/,entrypoint first-start health pooler *.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
 		tests/newer/package \

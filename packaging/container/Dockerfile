@@ -27,8 +27,12 @@ RUN apt-get clean \
     /usr/lib/postgresql/*/lib/bitcode /usr/lib/postgresql/*/lib/llvmjit* /usr/lib/*/libLLVM* /usr/lib/*/libz3.so* \
     /usr/lib/jvm/*/lib/server/classes_nocoops.jsa /usr/share/locale/*/ \
  && find /usr/share/doc /usr/share/man -type f ! -name copyright -delete
-COPY entrypoint first-start pooler lib.sh /usr/local/lib/pgraft/
-RUN ln -s /usr/local/lib/pgraft/entrypoint /usr/local/bin/pgraft-entrypoint && mkdir /docker-entrypoint-initdb.d
+# The locale of the official image.
+RUN locale -a | grep -qx en_US.utf8 || localedef -i en_US -f UTF-8 en_US.UTF-8
+COPY entrypoint first-start health pooler data-directory.sh lib.sh options.sh /usr/local/lib/pgraft/
+RUN ln -s /usr/local/lib/pgraft/entrypoint /usr/local/bin/pgraft-entrypoint \
+ && ln -s /usr/local/lib/pgraft/health /usr/local/bin/pgraft-health \
+ && mkdir /docker-entrypoint-initdb.d
 
 # A copy, because deleted files would stay in the layers above.
 FROM scratch
@@ -37,7 +41,7 @@ COPY --from=installed / /
 ARG PG=17
 
 # The volume contains both PGDATA and the pgraft directory next to it. PGUSER is for user ids without a name.
-ENV LC_ALL=C.UTF-8 PGDATA=/var/lib/postgresql/data PGUSER=postgres \
+ENV LANG=en_US.utf8 PGDATA=/var/lib/postgresql/data PGUSER=postgres \
     PATH=/usr/lib/postgresql/${PG}/bin:/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 VOLUME /var/lib/postgresql
 USER postgres

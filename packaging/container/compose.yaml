@@ -1,13 +1,18 @@
 # Three members with failover and a pooler, each in its own container. See docs/how-to/containers.md.
 x-member: &member
   image: pgraft
-  restart: on-failure
+  restart: unless-stopped
   # time to hand over to another member
   stop_grace_period: 1m
+  # for parallel queries
+  shm_size: 1gb
+  healthcheck: {test: [CMD, pgraft-health], interval: 5s, timeout: 10s, start_period: 2m}
   environment:
     POSTGRES_USER: ${POSTGRES_USER:-app}
     POSTGRES_DB: ${POSTGRES_DB:-}
-    POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-secret}
+    # For a file with the password, replace this line by POSTGRES_PASSWORD_FILE.
+    POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set POSTGRES_PASSWORD, for example in the file .env}
+    POSTGRES_INITDB_ARGS: ${POSTGRES_INITDB_ARGS:-}
     # Without it, postgres can log in only inside the containers.
     PGRAFT_SUPERUSER_PASSWORD: ${PGRAFT_SUPERUSER_PASSWORD:-}
 
@@ -15,11 +20,11 @@ x-member: &member
 x-fauxdb: &fauxdb
   image: fauxdb
   profiles: [fauxdb]
-  restart: on-failure
+  restart: unless-stopped
   init: true
   environment:
     POSTGRES_PASSWORD: ${PGRAFT_SUPERUSER_PASSWORD:-}
-    FAUXDB_PASSWORD: ${FAUXDB_PASSWORD:-secret}
+    FAUXDB_PASSWORD: ${FAUXDB_PASSWORD:-}
 
 services:
   n1:
@@ -46,10 +51,11 @@ services:
   # Applications connect to pooler:6432 for the primary, to pooler:6433 for reads, and to pooler:6434 for sessions.
   pooler:
     image: pgraft
-    restart: on-failure
+    restart: unless-stopped
     depends_on: {pooler-setup: {condition: service_completed_successfully}}
     volumes: ["pooler:/etc/pgraft-pooler"]
-    ports: ["127.0.0.1:${PGRAFT_PORT:-6432}:6432"]
+    ports: ["127.0.0.1:${PGRAFT_PORT:-6432}:6432", "127.0.0.1:${PGRAFT_SESSION_PORT:-6434}:6434"]
+    healthcheck: {test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/6432"], interval: 5s, start_period: 1m}
     command: pooler
   # It creates the role and the files of the pooler, and ends. So the pooler has no credentials of a superuser.
   pooler-setup:

@@ -10,7 +10,7 @@ first_start_due='The first start of the container is due.'
 first_start_begun='The scripts for the first start have begun.'
 
 die() {
-	echo "$1" >&2
+	echo "$*" >&2
 	exit 1
 }
 
@@ -19,11 +19,24 @@ read_variable() {
 	local file=$1_FILE value=${!1:-}
 	if [ -n "${!file:-}" ]; then
 		[ -z "$value" ] || die "both $1 and $file are set: remove one of them"
-		[ -r "${!file}" ] || die "could not read ${!file}, which $file names"
+		[[ -r ${!file} && ! -d ${!file} ]] || die "could not read ${!file}, which $file names"
 		value=$(<"${!file}")
 	fi
 	export "$1=$value"
 	unset "$file"
+}
+
+# Prints nothing if the server does not run.
+server_port() {
+	sed -n 4p "$PGDATA/postmaster.pid" 2>/dev/null || true
+}
+
+# Prints whether the server is a standby, and the state of the first start. A witness prints nothing.
+# Without the option, a server that waits for the cluster would log each refused session.
+progress() {
+	PGOPTIONS='-c pgraft.fence_reads=off' psql -XAtq -U postgres -d postgres \
+		-c "SELECT pg_catalog.pg_is_in_recovery(), pg_catalog.shobj_description(10, 'pg_authid')
+		     WHERE NOT pg_catalog.current_setting('pgraft.witness')::pg_catalog.bool"
 }
 
 # PostgreSQL needs a name for its user id, and admits the user postgres without a password.

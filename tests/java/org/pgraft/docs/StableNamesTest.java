@@ -154,7 +154,7 @@ final class StableNamesTest {
     private void addContainerVariables() throws IOException {
         String scripts = read("packaging/container/entrypoint") + read("packaging/container/pooler");
         add("variable container", "\\b(?!PGRAFT_START_CHOOSES_RELEASE)((?:PGRAFT|POSTGRES)_[A-Z_]+)", scripts);
-        matches("\\w+", first("for variable in (.*);", scripts))
+        matches("\\w+", first("for variable in ([^;]*);", scripts))
                 .forEach(name -> found.add("variable container " + name.group() + "_FILE"));
     }
 

@@ -172,7 +172,7 @@ final class PackageTest {
                                 "sh",
                                 "-c",
                                 """
-                                export PGRAFT_SUPERUSER_PASSWORD=secret
+                                export POSTGRES_PASSWORD=secret PGRAFT_SUPERUSER_PASSWORD=secret FAUXDB_PASSWORD=secret
                                 docker compose version >/dev/null 2>&1 && exec docker compose "$@"
                                 exec docker-compose "$@"
                                 """,

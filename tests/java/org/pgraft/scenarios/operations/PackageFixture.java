@@ -1,6 +1,7 @@
 package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.dockerjava.api.model.Bind;
 import java.nio.file.Files;
@@ -8,6 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
@@ -85,12 +87,31 @@ abstract class PackageFixture {
         return network;
     }
 
+    /** The name of a new volume. Call this before you create its containers. */
+    String volume() {
+        String name = "pgraft-" + UUID.randomUUID();
+        opened.add(() ->
+                Command.run(List.of("docker", "volume", "rm", "--force", name)).orFail("docker volume rm"));
+        return name;
+    }
+
+    /** Runs the image until it ends. A shell splits the options of Docker, and the arguments of the container. */
+    static Output run(String options, String arguments) {
+        return Command.run(List.of(
+                "sh",
+                "-c",
+                "exec docker run --rm --label %s=%s %s %s %s"
+                        .formatted(ContainerBackend.OWNER, Owner.self(), options, image, arguments)));
+    }
+
+    static void assertRefused(Output output, String reason) {
+        assertTrue(output.status() != 0 && output.text().contains(reason), output.text());
+    }
+
     /** Starts three members, as in the documentation. */
     List<GenericContainer<?>> members(Network network, String failover) {
         List<GenericContainer<?>> members = new ArrayList<>();
-        String certificates = "pgraft-certificates-" + network.getId();
-        opened.add(() ->
-                Command.run(List.of("docker", "volume", "rm", certificates)).orFail("docker volume rm"));
+        String certificates = volume();
         for (int i = 1; i <= 3; i++) {
             GenericContainer<?> member = container(image)
                     .withNetwork(network)

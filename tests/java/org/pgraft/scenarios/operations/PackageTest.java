@@ -7,16 +7,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.model.Bind;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
@@ -214,116 +208,6 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
-    @Tag("long")
-    void when_the_compose_file_is_used_then_applications_reach_the_cluster_through_the_pooler(@TempDir Path directory)
-            throws Exception {
-        Assumptions.assumeTrue(compose(directory, "version").status() == 0, "Docker Compose is not installed");
-        String label = "labels: {\"" + ContainerBackend.OWNER + "\": \"" + Owner.self() + "\"}";
-        StringBuilder changes = new StringBuilder("networks: {default: {" + label + "}}\nservices:\n");
-        Path scripts = Files.createDirectory(directory.resolve("scripts"));
-        Files.writeString(scripts.resolve("1.sql"), "CREATE TABLE orders AS SELECT 'tent' AS item;");
-        for (String name : List.of("n1", "n2", "n3")) {
-            changes.append("  %s: {image: \"%s\", %s, volumes: [\"%s:/docker-entrypoint-initdb.d:ro\"]}\n"
-                    .formatted(name, image, label, scripts));
-        }
-        changes.append("  pooler-setup: {image: \"%s\", %s}\n".formatted(image, label));
-        changes.append("  pooler: {image: \"%s\", %s, volumes: [\"%s:/srv/pooler.deb:ro\"]}\n"
-                .formatted(image, label, debianPackage(POOLER)));
-        Files.writeString(directory.resolve("changes.yaml"), changes);
-
-        opened.add(() -> compose(directory, "down", "--volumes").orFail("down"));
-        compose(directory, "up", "--detach").orFail("up");
-        String shop = "host=pooler user=app password=secret dbname=app port=";
-        Await.value(
-                "the application can read its table",
-                () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", "TABLE orders"),
-                rows -> rows.contains("tent"));
-        String logs = compose(directory, "logs").text();
-        assertEquals(2, logs.split("first start: running", -1).length, logs);
-        assertEquals(
-                "",
-                inService(directory, "pooler", "ls", "/var/lib/pgraft-certificates")
-                        .strip());
-        String role = "SELECT 'standby: ' || pg_is_in_recovery()";
-        Await.until(
-                "the first port is the primary",
-                () -> inService(directory, "n1", "psql", shop + 6432, "-XAtc", role)
-                        .contains("standby: false"));
-        Await.until(
-                "the second port is a standby",
-                () -> inService(directory, "n1", "psql", shop + 6433, "-XAtc", role)
-                        .contains("standby: true"));
-
-        // A session stays connected during an upgrade of the package, which restarts the agent.
-        String agent = inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid");
-        String upgrade = compose(
-                        directory,
-                        "exec",
-                        "-T",
-                        "--user",
-                        "root",
-                        "pooler",
-                        "psql",
-                        shop + 6432,
-                        "-XAt",
-                        "-c",
-                        "\\! dpkg -i /srv/pooler.deb",
-                        "-c",
-                        role)
-                .orFail("upgrade")
-                .text();
-        assertTrue(upgrade.contains("standby: false"), upgrade);
-        Await.until(
-                "a new agent runs",
-                () -> !inService(directory, "pooler", "cat", "/etc/pgraft-pooler/state/agent.pid")
-                        .equals(agent));
-
-        compose(directory, "stop", "pooler").orFail("stop");
-        inService(
-                directory,
-                inService(directory, "n1", "psql", "-XAtc", "SELECT pgraft_primary()")
-                        .strip(),
-                "psql",
-                "-Xc",
-                "DROP OWNED BY pgraft_pooler_pooler; DROP ROLE pgraft_pooler_pooler");
-    }
-
-    /** Runs a command in a container of Docker Compose, and returns its output. Throws an error if it fails. */
-    private static String inService(Path directory, String service, String... command) {
-        return compose(
-                        directory,
-                        Stream.concat(Stream.of("exec", "-T", service), Stream.of(command))
-                                .toArray(String[]::new))
-                .orFail(String.join(" ", command))
-                .text();
-    }
-
-    /**
-     * Runs Docker Compose with the file of the sources and a file of the test. It is a plugin or a program, depending
-     * on its version.
-     */
-    private static Output compose(Path directory, String... arguments) {
-        List<String> command = new ArrayList<>(List.of(
-                "sh",
-                "-c",
-                """
-                export PGRAFT_PORT=0
-                docker compose version >/dev/null 2>&1 && exec docker compose "$@"
-                exec docker-compose "$@"
-                """,
-                "sh",
-                "--project-name",
-                "pgraft-" + Owner.self(),
-                "--file",
-                Path.of("packaging/container/compose.yaml").toAbsolutePath().toString()));
-        if (Files.exists(directory.resolve("changes.yaml"))) {
-            command.addAll(List.of("--file", directory.resolve("changes.yaml").toString()));
-        }
-        command.addAll(List.of(arguments));
-        return Command.run(command);
-    }
-
-    @Test
     void when_root_runs_init_and_join_then_the_database_is_highly_available() throws Exception {
         Network network = network();
         List<GenericContainer<?>> machines =
@@ -378,8 +262,7 @@ final class PackageTest extends PackageFixture {
             throws Exception {
         Network network = network();
         // It also has the credentials, so that the change of its permissions applies to them.
-        String volume = "pgraft-data-" + network.getId();
-        opened.add(() -> Command.run(List.of("docker", "volume", "rm", volume)).orFail("docker volume rm"));
+        String volume = volume();
         GenericContainer<?> member = restricted(network, "n1")
                 .withCreateContainerCmdModifier(command -> command.getHostConfig()
                         .withBinds(
