@@ -23,9 +23,9 @@ typedef struct PgraftPooler
 
 typedef struct PgraftPoolerPage
 {
-	int64 count;	  /* one entry for each process that can be a session */
-	int64 closing_ns; /* written by the worker: BOOTTIME at which it has asked
-					   * the poolers to pause, 0: it has not */
+	int64 count;				 /* one entry for each process that can be a session */
+	int64 closing_ns;			 /* written by the worker: BOOTTIME at which it has asked
+								  * the poolers to pause, 0: it has not */
 	pg_atomic_uint64 reconnects; /* number of calls of pgraft_pooler_reconnect() */
 	PgraftPooler entries[FLEXIBLE_ARRAY_MEMBER];
 } PgraftPoolerPage;

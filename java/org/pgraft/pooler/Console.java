@@ -138,7 +138,8 @@ final class Console implements Closeable {
     /** Disconnects the clients that use a server. Does nothing before PgBouncer 1.24. */
     void endClientsOf(InetSocketAddress lost) throws IOException {
         // PgBouncer shows numeric addresses, so no name is looked up.
-        endClients(server -> lost.equals(new InetSocketAddress(server.get("addr"), Integer.parseInt(server.get("port")))));
+        endClients(
+                server -> lost.equals(new InetSocketAddress(server.get("addr"), Integer.parseInt(server.get("port")))));
     }
 
     private void endClients(Predicate<Map<String, String>> ofServer) throws IOException {

@@ -88,8 +88,8 @@ final class PgBouncer {
     }
 
     /**
-     * Sends new transactions to the server in the list, or holds them back if it is empty. After an error, the next call tries
-     * again.
+     * Sends new transactions to the server in the list, or holds them back if it is empty. After an error, the next
+     * call tries again.
      *
      * @param urgent whether a server that is in use has failed, so that logins in progress may never end
      * @param otherPrimary whether a new route replaces the primary, so that open transactions cannot commit
@@ -148,7 +148,9 @@ final class PgBouncer {
     /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
     private void write(List<Address> route) throws IOException {
         final Path next = file.resolveSibling(file.getFileName() + ".new");
-        Files.writeString(next, "* = host=" + route.get(0).host() + " port=" + route.get(0).port() + "\n");
+        Files.writeString(
+                next,
+                "* = host=" + route.get(0).host() + " port=" + route.get(0).port() + "\n");
         Files.move(next, file, StandardCopyOption.ATOMIC_MOVE);
         servers = route;
     }
@@ -181,8 +183,8 @@ final class PgBouncer {
     }
 
     /**
-     * PAUSE, RECONNECT and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients until the next
-     * login succeeds.
+     * PAUSE, RECONNECT and RELOAD end logins in progress. PgBouncer counts them as failed, and then refuses clients
+     * until the next login succeeds.
      */
     private void awaitLogins() throws IOException {
         console.stopGrowth();

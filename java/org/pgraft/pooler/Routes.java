@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.pgraft.pooler.ServerView.State;
 
 /**
- * Decides which server receives writes, and which one reads. An empty list of servers means that clients must wait. No list at all
- * means that the agent does not know enough yet: its start must not disturb a PgBouncer that works, nor resume one that
- * is paused.
+ * Decides which server receives writes, and which one reads. An empty list of servers means that clients must wait. No
+ * list at all means that the agent does not know enough yet: its start must not disturb a PgBouncer that works, nor
+ * resume one that is paused.
  *
  * <p>No I/O, and the time is a parameter. Not thread-safe.
  */

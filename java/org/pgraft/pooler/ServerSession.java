@@ -162,7 +162,10 @@ final class ServerSession {
                 // Such a server was not compared with the primary, so its timeline says nothing about the cluster.
                 fencedSinceLogin &= view.state() == State.UNAVAILABLE;
                 report = router.see(
-                        server, fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view, membership, reconnect);
+                        server,
+                        fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view,
+                        membership,
+                        reconnect);
                 log.change(known
                         + router.objection(membership)
                                 .map(reason -> ", but ignored, because " + reason)

@@ -101,8 +101,11 @@ public record Survival(Boolean survives, String verdict, String reason, String h
     }
 
     private static Survival tooFewVoters(List<Member> all, boolean failover) {
-        final long sites =
-                all.stream().map(Member::site).filter(Objects::nonNull).distinct().count();
+        final long sites = all.stream()
+                .map(Member::site)
+                .filter(Objects::nonNull)
+                .distinct()
+                .count();
         final String subject = sites > 1 ? "its active site" : "it";
         final String command = failover ? "pgraft join." : "pgraft_add_node().";
         final String verdict = "The cluster cannot yet survive the failure of a server";

@@ -74,7 +74,9 @@ record PoolerFiles(Path directory) {
         }
         texts.put("writes.ini", pgBouncer("writes", options.port));
         texts.put("reads.ini", pgBouncer("reads", options.readPort()));
-        texts.put("sessions.ini", pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\nserver_lifetime = 0\n");
+        texts.put(
+                "sessions.ini",
+                pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\nserver_lifetime = 0\n");
         return texts;
     }
 

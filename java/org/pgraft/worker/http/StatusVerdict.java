@@ -49,7 +49,9 @@ final class StatusVerdict {
                 StatusData.name(member),
                 member.voter(),
                 // The leader has just sent the state. The health can be a few seconds old.
-                state == ServerState.UNREACHABLE ? state.word() : member.health().name().toLowerCase(Locale.ROOT),
+                state == ServerState.UNREACHABLE
+                        ? state.word()
+                        : member.health().name().toLowerCase(Locale.ROOT),
                 server.get("site"),
                 server.get("site_state"),
                 new Survival.Server(

@@ -222,8 +222,7 @@ public final class TestPooler implements AutoCloseable {
     }
 
     /** Connects to a server without the pooler, with the same settings of the driver. */
-    public Session connectDirectly(TestNode server, String user, String password, String database)
-            throws SQLException {
+    public Session connectDirectly(TestNode server, String user, String password, String database) throws SQLException {
         return connect(server.host().clientAddress(), user, password, database);
     }
 
@@ -243,8 +242,7 @@ public final class TestPooler implements AutoCloseable {
         properties.setProperty("password", password);
         properties.setProperty("socketTimeout", "120");
         properties.setProperty("prepareThreshold", preparesStatements ? "1" : "0");
-        return new Session(DriverManager.getConnection(
-                "jdbc:postgresql://" + address + "/" + database, properties));
+        return new Session(DriverManager.getConnection("jdbc:postgresql://" + address + "/" + database, properties));
     }
 
     /** The variables with which libpq connects as the application. */

@@ -164,7 +164,8 @@ final class GuideTest {
         exec(db.primary(), sql.formatted("CREATE ROLE admin LOGIN SUPERUSER PASSWORD 'secret'"));
         String login = "psql postgresql://admin:secret@%s/app?sslmode=require -XAtc 'SELECT pg_is_in_recovery()'";
         assertEquals("f", exec("consumer", login.formatted("db-primary")));
-        assertNotEquals(0, attempt("kubectl exec consumer -- " + login.formatted("db")).status());
+        assertNotEquals(
+                0, attempt("kubectl exec consumer -- " + login.formatted("db")).status());
     }
 
     private void insertAndReceive(String event) throws Exception {

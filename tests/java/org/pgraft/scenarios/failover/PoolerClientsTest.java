@@ -89,10 +89,10 @@ final class PoolerClientsTest extends ClusterTest {
         List<List<String>> table = differences();
         List<String> mismatches = new ArrayList<>();
         for (Operation operation : ClientOperations.ALL) {
-            String direct = outcome(operation, (user, password, database) ->
-                    pooler.connectDirectly(primary, user, password, database));
-            List<String> pooled = List.of(
-                    outcome(operation, pooler::connect), outcome(operation, pooler::connectForSession));
+            String direct = outcome(
+                    operation, (user, password, database) -> pooler.connectDirectly(primary, user, password, database));
+            List<String> pooled =
+                    List.of(outcome(operation, pooler::connect), outcome(operation, pooler::connectForSession));
             for (int i = 0; i < pooled.size(); i++) {
                 int column = i + 1;
                 boolean listed = table.stream()
@@ -150,7 +150,9 @@ final class PoolerClientsTest extends ClusterTest {
 
             migration.run("BEGIN; ALTER TABLE item ADD price int DEFAULT 3; INSERT INTO item VALUES ('tent')");
             migration.run("SAVEPOINT early");
-            assertEquals("25001", migration.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
+            assertEquals(
+                    "25001",
+                    migration.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
             migration.run("ROLLBACK TO early; COMMIT");
             assertTrue(runApplication(second).text().contains("cached plan must not change result type"));
 
@@ -164,7 +166,9 @@ final class PoolerClientsTest extends ClusterTest {
                 }
                 pooler.await("reads use standbys again", () -> later.truth("SELECT pg_is_in_recovery()"));
                 assertEquals(List.of(List.of("tent", "3")), later.rows("SELECT * FROM item"));
-                assertEquals("25006", later.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
+                assertEquals(
+                        "25006",
+                        later.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
             }
             open.run("COMMIT");
         } finally {
@@ -189,7 +193,8 @@ final class PoolerClientsTest extends ClusterTest {
         });
         assertEquals(List.of(), load.errors(), pooler::log);
         try (Session session = pooler.connect()) {
-            assertEquals("42501", session.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
+            assertEquals(
+                    "42501", session.failure("SELECT pgraft_pooler_reconnect()").getSQLState());
         }
     }
 
@@ -280,10 +285,13 @@ final class PoolerClientsTest extends ClusterTest {
             for (Session each : busy) {
                 each.run("BEGIN; SELECT 1");
             }
-            cluster.nodes().forEach(node -> node.host().dropFrom(List.of(pooler.machine().host())));
+            cluster.nodes()
+                    .forEach(node ->
+                            node.host().dropFrom(List.of(pooler.machine().host())));
             long lost = System.nanoTime();
-            List<Future<Void>> statements =
-                    busy.stream().map(each -> inBackground(() -> each.run("SELECT 1"))).toList();
+            List<Future<Void>> statements = busy.stream()
+                    .map(each -> inBackground(() -> each.run("SELECT 1")))
+                    .toList();
             for (Future<Void> statement : statements) {
                 pooler.await("the client has an answer", statement::isDone);
                 assertThrows(ExecutionException.class, statement::get);
@@ -301,7 +309,10 @@ final class PoolerClientsTest extends ClusterTest {
         try (Session reader = pooler.connectForReads()) {
             reader.run("BEGIN");
             String name = reader.text("SHOW cluster_name");
-            standby = cluster.nodes().stream().filter(node -> node.name().equals(name)).findAny().orElseThrow();
+            standby = cluster.nodes().stream()
+                    .filter(node -> node.name().equals(name))
+                    .findAny()
+                    .orElseThrow();
             cluster.pause(standby);
             Future<Void> statement = inBackground(() -> reader.run("SELECT 1"));
             // The agent probes the server before it tries to log in again.

@@ -88,8 +88,8 @@ final class FirstStartTest extends PackageFixture {
 
     @Test
     void when_the_server_has_another_port_and_no_failover_then_the_role_is_created() throws Exception {
-        GenericContainer<?> member = member().withCommand(
-                        "postgres", "-p5433", "--pgraft.name=localhost", "--pgraft.failover=off");
+        GenericContainer<?> member =
+                member().withCommand("postgres", "-p5433", "--pgraft.name=localhost", "--pgraft.failover=off");
         member.start();
 
         Await.until(

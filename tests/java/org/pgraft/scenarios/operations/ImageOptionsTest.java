@@ -55,8 +55,9 @@ final class ImageOptionsTest extends PackageFixture {
                 .waitingFor(Wait.forSuccessfulCommand("true"));
         member.start();
         Await.value("it is the primary", () -> sql(member, "SELECT pgraft_primary()"), "localhost"::equals);
-        Await.until("it writes", () -> sql(member, "CREATE EXTENSION pg_stat_statements")
-                .isEmpty());
+        Await.until(
+                "it writes",
+                () -> sql(member, "CREATE EXTENSION pg_stat_statements").isEmpty());
         assertEquals("t", sql(member, "SELECT count(*) > 0 FROM pg_stat_statements"));
         member.getDockerClient().stopContainerCmd(member.getContainerId()).exec();
 
