@@ -61,6 +61,11 @@ public final class ContainerBackend implements Backend {
         }
     }
 
+    /** The ID of the container of a host of this backend. */
+    public static String container(NodeHost host) {
+        return ((ContainerHost) host).machine.id();
+    }
+
     /** Removes containers and networks of processes that no longer exist. */
     public static synchronized void removeAbandoned(DockerClient docker) {
         if (cleaned) {

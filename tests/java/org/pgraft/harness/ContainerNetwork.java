@@ -146,6 +146,10 @@ final class ContainerNetwork {
             container.start();
         }
 
+        String id() {
+            return container.getContainerId();
+        }
+
         String address() {
             return container.getContainerInfo().getNetworkSettings().getNetworks().values().stream()
                     .filter(connected -> network.getId().equals(connected.getNetworkID()))

@@ -185,7 +185,7 @@ public final class TestCluster implements AutoCloseable {
     }
 
     /** Adds a machine without a server to the network. */
-    TestNode addMachine(String name) {
+    public TestNode addMachine(String name) {
         return new TestNode(0, backend.host(name));
     }
 

@@ -1,0 +1,1 @@
+CREATE TABLE spring_item (number int PRIMARY KEY);

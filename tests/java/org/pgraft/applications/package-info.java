@@ -1,0 +1,2 @@
+/** Real applications with the settings from the guides; see {@code tests/applications}. */
+package org.pgraft.applications;
