@@ -87,9 +87,8 @@ final class DebeziumTest extends ClusterTest {
             session.run("INSERT INTO orders VALUES (0)");
             machine.signal(debezium, "CONT");
             Await.until("Debezium stops", () -> !debezium.process().isAlive());
-
-            Await.accepted("the new slot is dropped", () -> session.rows(drop));
         }
+        assertTrue(debezium.errors().contains(Examples.code(GUIDE, "no longer")), "see " + debezium.errorOutput());
         machine.run("rm debezium/offsets");
         debezium = machine.start("debezium-again", "debezium", CAPTURE);
         awaitRows();
