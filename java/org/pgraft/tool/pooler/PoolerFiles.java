@@ -72,11 +72,13 @@ record PoolerFiles(Path directory) {
                     "local.ini",
                     "; Your settings of PgBouncer, for all ports. To apply them, run pgraft pooler reload.\n");
         }
-        texts.put("writes.ini", pgBouncer("writes", options.port));
-        texts.put("reads.ini", pgBouncer("reads", options.readPort()));
+        // The agent cannot end a client that waits for the auth_query on a lost server: KILL_CLIENT does not find it.
+        final String users = programs.endsClients() ? "[users]\n" + options.role() + " = query_timeout=5\n\n" : "";
+        texts.put("writes.ini", pgBouncer("writes", options.port, users));
+        texts.put("reads.ini", pgBouncer("reads", options.readPort(), users));
         texts.put(
                 "sessions.ini",
-                pgBouncer("sessions", options.sessionPort()) + "pool_mode = session\nserver_lifetime = 0\n");
+                pgBouncer("sessions", options.sessionPort(), users) + "pool_mode = session\nserver_lifetime = 0\n");
         return texts;
     }
 
@@ -135,8 +137,8 @@ record PoolerFiles(Path directory) {
         return String.join("\n", lines) + "\n";
     }
 
-    private String pgBouncer(String name, int port) {
-        return NOTICE + """
+    private String pgBouncer(String name, int port, String users) {
+        return NOTICE + users + """
             [databases]
             %%include %1$s/state/%2$s.servers
 

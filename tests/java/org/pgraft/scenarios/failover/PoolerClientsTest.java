@@ -303,6 +303,22 @@ final class PoolerClientsTest extends ClusterTest {
         }
     }
 
+    /** PgBouncer looks up the password on a connection that it already has. */
+    @Test
+    void when_the_primary_is_lost_during_a_login_then_the_client_does_not_wait_for_the_limit_of_logins()
+            throws Exception {
+        assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
+        pooler.connect().close();
+        primary.host().dropFrom(List.of(pooler.machine().host()));
+        Future<Void> login = inBackground(() -> pooler.connect().close());
+        primary.host().isolateFrom(cluster.standbys().stream().map(TestNode::host).toList());
+        cluster.successorOf(primary);
+
+        pooler.await("the client has an answer", login::isDone);
+        assertEquals(0, pooler.logged("client_login_timeout"), pooler::log);
+        pooler.connect().close();
+    }
+
     @Test
     void when_a_server_is_frozen_for_a_while_then_its_transactions_continue() throws Exception {
         TestNode standby;
