@@ -23,10 +23,12 @@ final class Console implements Closeable {
     private ConsoleSocket spare;
 
     /**
-     * The connections of PgBouncer to servers: in a login, in a transaction, and in a transaction on a server of an
-     * earlier route.
+     * The connections of PgBouncer to servers.
+     *
+     * @param starting the number of logins in progress
+     * @param active the server of each open transaction
      */
-    record Servers(long starting, long active, long obsolete) {}
+    record Servers(long starting, List<InetSocketAddress> active) {}
 
     /** The clients of one role in one database, and their connections to servers. */
     record Pool(String name, int waitingClients, Duration longestWait, boolean connected, boolean loggingIn) {
@@ -137,9 +139,7 @@ final class Console implements Closeable {
 
     /** Disconnects the clients that use a server. Does nothing before PgBouncer 1.24. */
     void endClientsOf(InetSocketAddress lost) throws IOException {
-        // PgBouncer shows numeric addresses, so no name is looked up.
-        endClients(
-                server -> lost.equals(new InetSocketAddress(server.get("addr"), Integer.parseInt(server.get("port")))));
+        endClients(server -> address(server).equals(lost));
     }
 
     private void endClients(Predicate<Map<String, String>> ofServer) throws IOException {
@@ -178,15 +178,17 @@ final class Console implements Closeable {
 
     Servers servers() throws IOException {
         final List<Map<String, String>> all = socket.query("SHOW SERVERS");
-        final List<Map<String, String>> active = all.stream()
-                .filter(server -> server.get("state").equals("active"))
-                .toList();
         return new Servers(
                 all.stream().filter(server -> server.get("state").equals("new")).count(),
-                active.size(),
-                active.stream()
-                        .filter(server -> server.get("close_needed").equals("1"))
-                        .count());
+                all.stream()
+                        .filter(server -> server.get("state").equals("active"))
+                        .map(Console::address)
+                        .toList());
+    }
+
+    /** PgBouncer shows numeric addresses, so no name is looked up. */
+    private static InetSocketAddress address(Map<String, String> server) {
+        return new InetSocketAddress(server.get("addr"), Integer.parseInt(server.get("port")));
     }
 
     @Override

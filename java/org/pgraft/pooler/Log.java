@@ -3,7 +3,7 @@ package org.pgraft.pooler;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 
-/** Reports the changes of one server or PgBouncer on the standard error output. Not thread-safe. */
+/** Reports the changes of one server or PgBouncer on the standard error output. Thread-safe. */
 final class Log {
     private final String subject;
     private String last = "";
@@ -13,7 +13,7 @@ final class Log {
     }
 
     /** Writes a message, unless it is the same as the last one. */
-    void change(String message) {
+    synchronized void change(String message) {
         if (!message.equals(last)) {
             last = message;
             System.err.println(Instant.now().truncatedTo(ChronoUnit.MILLIS) + " " + subject + ": "

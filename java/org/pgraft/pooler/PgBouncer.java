@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,7 +21,7 @@ import org.pgraft.pooler.Console.Pool;
  * Makes one PgBouncer follow a route. Each call compares what it shall do with what it does, so the agent and PgBouncer
  * can restart at any time. The servers are in a file that PgBouncer's configuration includes.
  *
- * <p>Not thread-safe.
+ * <p>Not thread-safe, except for {@link #release}.
  */
 final class PgBouncer {
     private static final Pattern LINE = Pattern.compile("\\* = host=(\\S+) port=(\\d+)\n");
@@ -114,16 +115,19 @@ final class PgBouncer {
         outdated = true;
     }
 
-    /** Disconnects the clients that wait for a server which is lost; see {@link ServerProbe}. */
+    /**
+     * Disconnects the clients that wait for a lost server; see {@link ServerProbe}. Any thread may call this. It has
+     * its own connection, because {@link #follow} can wait for seconds if more servers are lost.
+     */
     void release(InetSocketAddress lost) {
-        if (servers.isEmpty()) {
+        // A PgBouncer that has not started has no clients.
+        if (!Files.exists(socket)) {
             return;
         }
-        try {
-            connect();
-            console.endClientsOf(lost);
+        try (Console own = new Console(socket)) {
+            own.endClientsOf(lost);
         } catch (IOException e) {
-            failed(e);
+            log.change("could not control PgBouncer: " + e.getMessage());
         }
     }
 
@@ -260,7 +264,7 @@ final class PgBouncer {
      *
      * @param closing the server for {@link Status#drained}, if one waits for that
      */
-    Optional<Status> status(Optional<Address> closing) {
+    Optional<Status> status(Optional<ServerProbe> closing) {
         if (servers.isEmpty()) {
             return Optional.empty();
         }
@@ -276,9 +280,11 @@ final class PgBouncer {
         }
     }
 
-    private boolean isDrained(Address server) throws IOException {
-        final Console.Servers open = console.servers();
-        return servers.contains(server) ? List.of().equals(applied) && open.active() == 0 : open.obsolete() == 0;
+    private boolean isDrained(ServerProbe closing) throws IOException {
+        final List<InetSocketAddress> used = console.servers().active();
+        return servers.contains(closing.server())
+                ? List.of().equals(applied) && used.isEmpty()
+                : Collections.disjoint(used, closing.addresses());
     }
 
     private void connect() throws IOException {

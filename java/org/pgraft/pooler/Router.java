@@ -69,8 +69,8 @@ final class Router {
                 : Optional.of("it has not yet confirmed its membership and its data with a leader");
     }
 
-    /** Disconnects the clients that wait for a lost server. */
-    synchronized void release(InetSocketAddress lost) {
+    /** Disconnects the clients that wait for a lost server. Does not need the lock. */
+    void release(InetSocketAddress lost) {
         sessionPort.release(lost);
         writes.release(lost);
         reads.release(lost);
@@ -81,7 +81,8 @@ final class Router {
      *
      * @param reconnect whether somebody has called {@code pgraft_pooler_reconnect()}
      */
-    synchronized Report see(Address server, ServerView view, Optional<Membership> membership, boolean reconnect) {
+    synchronized Report see(ServerProbe from, ServerView view, Optional<Membership> membership, boolean reconnect) {
+        final Address server = from.server();
         if (reconnect) {
             // A standby that has not replayed the migration would prepare the old statements again.
             routes.forgetPositions();
@@ -107,7 +108,7 @@ final class Router {
             reads.endRefusedWaits(server);
         }
 
-        final Optional<Address> closing = Optional.of(server).filter(any -> view.state() == State.CLOSING);
+        final Optional<ServerProbe> closing = Optional.of(from).filter(any -> view.state() == State.CLOSING);
         final Optional<Status> writing = writes.status(closing);
         final Optional<Status> reading = reads.status(closing);
         // A PgBouncer that does not answer can be starting, and would then use the server.

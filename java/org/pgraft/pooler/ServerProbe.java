@@ -16,23 +16,34 @@ import java.util.List;
  * would end the others, but also each connection whose peer does not read for that time, such as a {@code COPY} that
  * waits for a lock.
  *
- * <p>Not thread-safe.
+ * <p>Thread-safe.
  */
 final class ServerProbe {
     /** The kernel repeats a lost request after a second. */
     private static final int CONNECT_MILLIS = 1500;
 
     private final Address server;
-    private List<InetAddress> addresses = List.of();
+    private volatile List<InetSocketAddress> addresses = List.of();
 
     ServerProbe(Address server) {
         this.server = server;
     }
 
+    Address server() {
+        return server;
+    }
+
+    /** The numeric addresses from the last {@link #lookUp}, as PgBouncer shows them. */
+    List<InetSocketAddress> addresses() {
+        return addresses;
+    }
+
     /** Looks up the name before a session. It can have another address, or none, when the server is lost. */
     void lookUp() {
         try {
-            addresses = Arrays.asList(InetAddress.getAllByName(server.host()));
+            addresses = Arrays.stream(InetAddress.getAllByName(server.host()))
+                    .map(address -> new InetSocketAddress(address, server.port()))
+                    .toList();
         } catch (UnknownHostException e) {
             // The login reports this. Open connections still use the last addresses.
         }
@@ -40,10 +51,7 @@ final class ServerProbe {
 
     /** The addresses of the server that accept no connection. Takes up to 1.5 seconds for each. */
     List<InetSocketAddress> lost() {
-        return addresses.stream()
-                .map(address -> new InetSocketAddress(address, server.port()))
-                .filter(address -> !accepts(address))
-                .toList();
+        return addresses.stream().filter(address -> !accepts(address)).toList();
     }
 
     private static boolean accepts(InetSocketAddress address) {

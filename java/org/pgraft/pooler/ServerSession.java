@@ -78,16 +78,7 @@ final class ServerSession {
             try (Connection connection = connect()) {
                 poll(connection);
             } catch (SQLException e) {
-                router.see(
-                        server,
-                        ServerView.withoutAnswer(isDenial(e) ? State.DENIED : State.UNREACHABLE),
-                        Optional.empty(),
-                        false);
-                log.change(e.getMessage());
-                // If a server stops or crashes, PgBouncer learns it at the same time as the agent.
-                if (!isDenial(e) && System.nanoTime() - answeredNanos >= TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)) {
-                    probe.lost().forEach(router::release);
-                }
+                failed(e);
             }
             for (long waited = 0;
                     waited == 0 || (waited < RETRY_MILLIS && router.hasPrimary());
@@ -95,6 +86,19 @@ final class ServerSession {
                 Thread.sleep(URGENT_RETRY_MILLIS);
             }
         }
+    }
+
+    /** The clients of a lost server must not wait while the router finds the next route. */
+    private void failed(SQLException error) throws InterruptedException {
+        final Thread release = new Thread(() -> probe.lost().forEach(router::release), server + " probe");
+        // If a server stops or crashes, PgBouncer learns it at the same time as the agent.
+        if (!isDenial(error) && System.nanoTime() - answeredNanos >= TimeUnit.SECONDS.toNanos(ANSWER_SECONDS)) {
+            release.start();
+        }
+        final State state = isDenial(error) ? State.DENIED : State.UNREACHABLE;
+        router.see(probe, ServerView.withoutAnswer(state), Optional.empty(), false);
+        log.change(error.getMessage());
+        release.join();
     }
 
     /** Once the answer is no, the router can start another session for the same address. */
@@ -162,7 +166,7 @@ final class ServerSession {
                 // Such a server was not compared with the primary, so its timeline says nothing about the cluster.
                 fencedSinceLogin &= view.state() == State.UNAVAILABLE;
                 report = router.see(
-                        server,
+                        probe,
                         fencedSinceLogin ? ServerView.withoutAnswer(State.UNREACHABLE) : view,
                         membership,
                         reconnect);

@@ -2,8 +2,6 @@ package org.pgraft.pooler;
 
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -17,11 +15,7 @@ final class SessionPort {
     private final PgBouncer pooler;
     private final Semaphore changes = new Semaphore(0);
     private final AtomicBoolean outdated = new AtomicBoolean();
-    private final Set<InetSocketAddress> lost = ConcurrentHashMap.newKeySet();
-
-    /** Null until the agent knows enough. */
     private volatile Route route;
-
     private List<Address> servers;
     private long primaries;
 
@@ -57,10 +51,9 @@ final class SessionPort {
         outdated.set(true);
     }
 
-    /** As {@link PgBouncer#release}. Does not block. */
-    void release(InetSocketAddress server) {
-        lost.add(server);
-        changes.release();
+    /** As {@link PgBouncer#release}, which any thread may call. */
+    void release(InetSocketAddress lost) {
+        pooler.release(lost);
     }
 
     /** Never returns. */
@@ -69,17 +62,10 @@ final class SessionPort {
         while (true) {
             changes.acquire();
             changes.drainPermits();
-            for (InetSocketAddress server : lost) {
-                lost.remove(server);
-                pooler.release(server);
-            }
             if (outdated.getAndSet(false)) {
                 pooler.reconnect();
             }
             final Route wanted = route;
-            if (wanted == null) {
-                continue;
-            }
             final boolean replaced = wanted.primaries() != ended;
             pooler.follow(wanted.servers(), false, replaced);
             if (replaced && pooler.endObsoleteSessions()) {

@@ -361,6 +361,17 @@ final class PoolerClientsTest extends ClusterTest {
     }
 
     @Test
+    void when_a_report_runs_on_a_standby_then_the_switchover_does_not_wait_for_it() throws Exception {
+        long resumed = primary.logged(RESUMED);
+        try (Session reader = pooler.connectForReads()) {
+            reader.run("BEGIN; SELECT 1");
+            primary.rows("SELECT pgraft_pooler_reconnect()");
+            cluster.switchOver(primary);
+        }
+        assertEquals(resumed, primary.logged(RESUMED));
+    }
+
+    @Test
     void when_the_primary_is_stopped_then_it_pauses_the_poolers_only_once() throws Exception {
         long ended = primary.logged(NOT_READY);
         long resumed = primary.logged(RESUMED);
