@@ -92,7 +92,7 @@ final class PgBouncer {
      * Sends new transactions to the server in the list, or holds them back if it is empty. After an error, the next
      * call tries again.
      *
-     * @param urgent whether a server that is in use has failed, so that logins in progress may never end
+     * @param urgent whether a server that is in use has failed or can stop at once, so that logins are not awaited
      * @param otherPrimary whether a new route replaces the primary, so that open transactions cannot commit
      */
     void follow(List<Address> route, boolean urgent, boolean otherPrimary) {

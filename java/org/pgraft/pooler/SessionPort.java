@@ -67,7 +67,8 @@ final class SessionPort {
             }
             final Route wanted = route;
             final boolean replaced = wanted.primaries() != ended;
-            pooler.follow(wanted.servers(), false, replaced);
+            // The server does not wait for this pause. And each client causes logins, so they may never end.
+            pooler.follow(wanted.servers(), wanted.servers().isEmpty(), replaced);
             if (replaced && pooler.endObsoleteSessions()) {
                 ended = wanted.primaries();
             }
