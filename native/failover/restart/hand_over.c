@@ -54,9 +54,12 @@
 #define RESTART_LIMIT_NS  (5 * PGRAFT_NS_PER_S)
 #define POSTPONE_NS		  (5 * PGRAFT_NS_PER_S)
 
-/* How often poolers resume in one switchover, and for how long. */
+/*
+ * How often poolers resume in one switchover, and for how long.  With whole seconds, each pause
+ * would meet a job that runs once per second at the same point.
+ */
 #define RESUMES_MAX 3
-#define RESUME_NS	(2 * PGRAFT_NS_PER_S)
+#define RESUME_NS	(2300 * PGRAFT_NS_PER_MS)
 
 /* While WAL is flushed, a switchover waits up to this time for commits. */
 #define SLOW_COMMITS_NS (10 * PGRAFT_NS_PER_S)
@@ -123,7 +126,8 @@ resume_poolers(const PgraftFailover *failover)
 		ends + pgraft_pooler_timeout_ms * PGRAFT_NS_PER_MS > step_ends)
 		return false;
 	ereport(LOG, (errmsg("letting the poolers resume, because a transaction is still open"),
-				  errdetail("The switchover will try again in %d seconds.", (int) (RESUME_NS / PGRAFT_NS_PER_S))));
+				  errdetail("The switchover will try again in about %d seconds.",
+							(int) (RESUME_NS / PGRAFT_NS_PER_S))));
 	pgraft_poolers_resume();
 	resumes++;
 	resume_ends = ends;
