@@ -72,7 +72,9 @@ final class ClientOperations implements AutoCloseable {
             new Operation("replication", it -> it.loginOfNewRole("REPLICATION")),
             new Operation("wrong password", it -> it.port.connect("app", "wrong", "postgres")),
             new Operation("process id", ClientOperations::processId),
-            new Operation("More than 20", ClientOperations::manyClients));
+            new Operation("`pg_terminate_backend()`", ClientOperations::terminateIdleSession),
+            new Operation("More than 20", ClientOperations::manyClients),
+            new Operation("`CONNECTION LIMIT`", ClientOperations::connectionLimit));
 
     private final Port port;
     private final TestNode primary;
@@ -251,6 +253,29 @@ final class ClientOperations implements AutoCloseable {
             connect("postgres").run("BEGIN READ ONLY");
         }
         return connect("postgres?socketTimeout=3").truth("SELECT true");
+    }
+
+    private boolean connectionLimit() throws SQLException {
+        connect("postgres").run("BEGIN READ ONLY");
+        primary.rows("ALTER ROLE app CONNECTION LIMIT 1");
+        try {
+            return connect("postgres?socketTimeout=3").truth("SELECT true");
+        } finally {
+            primary.rows("ALTER ROLE app CONNECTION LIMIT -1");
+        }
+    }
+
+    /** The error of an ended session depends on timing, so this only says whether the client can continue. */
+    private boolean terminateIdleSession() throws SQLException {
+        Session session = connect("postgres");
+        primary.rows("SELECT pg_terminate_backend(" + session.number("SELECT pg_backend_pid()") + ", 60000)");
+        // After this login, a pool has seen the end of its connection.
+        useOnce("postgres");
+        try {
+            return session.truth("SELECT true");
+        } catch (SQLException ended) {
+            return false;
+        }
     }
 
     /** Leaves no state in the pools for the next operation. */
