@@ -125,9 +125,9 @@ resume_poolers(const PgraftFailover *failover)
 	if (failover->stopping != 0 || resumes >= RESUMES_MAX ||
 		ends + pgraft_pooler_timeout_ms * PGRAFT_NS_PER_MS > step_ends)
 		return false;
-	ereport(LOG, (errmsg("letting the poolers resume, because a transaction is still open"),
-				  errdetail("The switchover will try again in about %d seconds.",
-							(int) (RESUME_NS / PGRAFT_NS_PER_S))));
+	ereport(LOG,
+			(errmsg("letting the poolers resume, because a transaction is still open"),
+			 errdetail("The switchover will try again in about %d seconds.", (int) (RESUME_NS / PGRAFT_NS_PER_S))));
 	pgraft_poolers_resume();
 	resumes++;
 	resume_ends = ends;

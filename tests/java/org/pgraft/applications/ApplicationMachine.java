@@ -47,7 +47,11 @@ final class ApplicationMachine implements AutoCloseable {
     /** Builds the image, and returns its name. Skips the test if the servers do not run in containers. */
     static String image() {
         assumeTrue(BackendKind.current() == BackendKind.CONTAINERS, "the applications need Debian 13");
-        return Command.run(List.of(Path.of("tests/applications/build").toAbsolutePath().toString()), BUILD_SECONDS)
+        return Command.run(
+                        List.of(Path.of("tests/applications/build")
+                                .toAbsolutePath()
+                                .toString()),
+                        BUILD_SECONDS)
                 .orFail("tests/applications/build")
                 .text()
                 .strip()

@@ -57,6 +57,7 @@ final class ClientOperations implements AutoCloseable {
             script("Temporary tables", "CREATE TEMPORARY TABLE draft (name text)", "TABLE draft"),
             script("`WITH HOLD`", "DECLARE c CURSOR WITH HOLD FOR SELECT 1", "FETCH c"),
             script("`PREPARE`", "PREPARE p AS SELECT 1", "EXECUTE p"),
+            script("`DEALLOCATE`", "SELECT 1", "DEALLOCATE \"S_1\""),
             script("`currval()`", "SELECT nextval('counter') > 0", "SELECT currval('counter') > 0"),
             script("`pg_advisory_lock()`", "SELECT pg_advisory_lock(1)", "SELECT pg_advisory_unlock(1)"),
             new Operation("prepared `SELECT * FROM …`", ClientOperations::selectAfterMigration),

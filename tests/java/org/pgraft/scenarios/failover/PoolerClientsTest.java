@@ -311,7 +311,8 @@ final class PoolerClientsTest extends ClusterTest {
         pooler.connect().close();
         primary.host().dropFrom(List.of(pooler.machine().host()));
         Future<Void> login = inBackground(() -> pooler.connect().close());
-        primary.host().isolateFrom(cluster.standbys().stream().map(TestNode::host).toList());
+        primary.host()
+                .isolateFrom(cluster.standbys().stream().map(TestNode::host).toList());
         cluster.successorOf(primary);
 
         pooler.await("the client has an answer", login::isDone);
