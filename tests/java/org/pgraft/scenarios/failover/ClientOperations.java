@@ -19,7 +19,7 @@ import org.postgresql.PGConnection;
  * <p>An operation that differs through a pooler has a name that is in the first column of the table in
  * docs/how-to/pooler.md.
  */
-final class ClientOperations implements AutoCloseable {
+final class ClientOperations {
     /** Logs in through the port. The database can be followed by parameters of the driver. */
     interface Port {
         Session connect(String user, String password, String database) throws SQLException;
@@ -92,6 +92,8 @@ final class ClientOperations implements AutoCloseable {
             return String.valueOf(operation.work().run(this));
         } catch (SQLException e) {
             return "error " + e.getSQLState();
+        } finally {
+            reset();
         }
     }
 
@@ -279,19 +281,15 @@ final class ClientOperations implements AutoCloseable {
         }
     }
 
-    /** Leaves no state in the pools for the next operation. */
-    @Override
-    public void close() throws SQLException {
+    /** Leaves no connection in the pools for the next operation. */
+    private void reset() throws SQLException, InterruptedException {
         for (Session session : sessions) {
             session.close();
         }
-        primary.rows("SELECT pgraft_pooler_reconnect()");
-    }
-
-    /** Waits until the server has ended the sessions that were closed. */
-    void awaitNoSession() throws InterruptedException {
-        Await.until(
-                "the application has no session",
-                () -> primary.number("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'") == 0);
+        // PgBouncer still opens a connection for a client that has left while it waited.
+        Await.until("the application has no session", () -> {
+            primary.rows("SELECT pgraft_pooler_reconnect()");
+            return primary.number("SELECT count(*) FROM pg_stat_activity WHERE usename = 'app'") == 0;
+        });
     }
 }

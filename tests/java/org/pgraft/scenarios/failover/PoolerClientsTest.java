@@ -113,12 +113,7 @@ final class PoolerClientsTest extends ClusterTest {
     }
 
     private String outcome(Operation operation, Port port) throws Exception {
-        ClientOperations client = new ClientOperations(port, primary);
-        try (client) {
-            return client.outcome(operation);
-        } finally {
-            client.awaitNoSession();
-        }
+        return new ClientOperations(port, primary).outcome(operation);
     }
 
     /** The cells of the table in the page, without its heading. */
