@@ -25,8 +25,8 @@ public record Survival(Boolean survives, String verdict, String reason, String h
     private static final Survival SURVIVES =
             new Survival(true, "The cluster can survive the failure of a server", null, null);
     private static final int VOTERS_NEEDED = 3;
-    private static final String REPLACE = " Replace a lost server with pgraft join --replace. Start a lost container"
-            + " with an empty volume, and then follow pgraft doctor.";
+    private static final String REPLACE =
+            " Replace a lost machine with pgraft join --replace, a lost volume with an empty one.";
     private static final String DOCTOR = "Run pgraft doctor.";
 
     /**
@@ -92,7 +92,7 @@ public record Survival(Boolean survives, String verdict, String reason, String h
                     down.stream()
                             .map(voter -> voter.name() + " is " + voter.health())
                             .collect(Collectors.joining(", ")),
-                    "Start PostgreSQL on " + names(down, member -> true) + " if it is down, or run pgraft doctor."
+                    "Start PostgreSQL on " + names(down, member -> true) + ", or run pgraft doctor."
                             + (failover ? REPLACE : ""));
         }
         if (missing.size() >= tolerated
