@@ -9,8 +9,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Tells a lost server from a busy one. The kernel accepts connections for a server that is busy or frozen, but not for
- * one whose machine or network is gone.
+ * Checks whether a silent server is lost. The kernel accepts connections for a server that is busy or frozen, but not
+ * if the machine or the network has failed.
  *
  * <p>TCP keepalives end the connections to a lost server only if they have no data on the way. {@code tcp_user_timeout}
  * would end the others, but also each connection whose peer does not read for that time, such as a {@code COPY} that

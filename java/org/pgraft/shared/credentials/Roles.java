@@ -15,7 +15,7 @@ public final class Roles {
 
     /**
      * The password identifies the server, so no certificate is verified, whatever the user's files contain. For this,
-     * libpq needs a path that does not exist, and that nobody can create.
+     * libpq needs a path that cannot exist.
      */
     public static final String SECURITY =
             "sslmode=require channel_binding=require gssencmode=disable sslrootcert=/dev/null/none";
