@@ -79,7 +79,7 @@ final class Router {
     /**
      * Acts on the answer or the failure of a server, and returns what to report to it.
      *
-     * @param reconnect whether somebody has called {@code pgraft_pooler_reconnect()}
+     * @param reconnect whether {@code pgraft_pooler_reconnect()} was called
      */
     synchronized Report see(ServerProbe from, ServerView view, Optional<Membership> membership, boolean reconnect) {
         final Address server = from.server();

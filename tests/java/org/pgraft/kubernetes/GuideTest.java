@@ -149,7 +149,7 @@ final class GuideTest {
                 return pod.equals(primary) || exec(pod, sql.formatted(ready)).equals("1");
             });
         }
-        // As with a lost node, nothing tells the consumer that its connection has ended.
+        // As with a lost node, the connection of the consumer gets no reset.
         String rules = "for side in -s -d; do iptables -t mangle %s FORWARD $side "
                 + run("kubectl get pod " + primary + " -o jsonpath={.status.podIP}") + " -j DROP; done";
         run(rules.formatted("-I"));
