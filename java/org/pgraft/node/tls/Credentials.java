@@ -21,6 +21,8 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilt
 import org.pgraft.node.settings.TlsMode;
 import org.pgraft.node.settings.TlsSettings;
 import org.pgraft.shared.os.ConfigException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The certificates for TLS between members: the certificate and key of this node, and the authorities that it trusts.
@@ -33,6 +35,7 @@ import org.pgraft.shared.os.ConfigException;
  * <p>Thread-safe. The monitor serializes reloads.
  */
 public final class Credentials {
+    private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
 
     /** A resumed session does not verify certificates again, so it must not outlive a reload. */
@@ -46,6 +49,11 @@ public final class Credentials {
     private volatile List<String> allowedNames = List.of();
     private volatile SslContext serverContext;
     private volatile List<Expiry> expiries = List.of();
+
+    /** Everything on which the certificates in use depend. Guarded by the monitor, as is {@link #loads}. */
+    private List<Object> loaded = List.of();
+
+    private long loads;
 
     private Credentials(TlsSettings settings) throws ConfigException {
         mode = settings.mode();
@@ -83,6 +91,12 @@ public final class Credentials {
         if (!mode.acceptsTls()) {
             return;
         }
+        final List<Object> found =
+                List.of(settings, host, FileContents.read(settings.key(), settings.certificate(), settings.ca()));
+        if (found.equals(loaded) && expiries.stream().allMatch(each -> each.time().isAfter(Instant.now()))) {
+            return;
+        }
+        LOG.debug("verifying the certificate in \"{}\"", settings.certificate());
         final KeyAndChain own = KeyAndChain.read(settings.certificate(), settings.key());
         final X509Certificate[] authorities =
                 KeyAndChain.certificates(settings.ca()).toArray(X509Certificate[]::new);
@@ -99,6 +113,8 @@ public final class Credentials {
                     .toList();
             serverContext = build(SslContextBuilder.forServer(keyManager).clientAuth(ClientAuth.REQUIRE));
             accepted.trust(List.of(authorities));
+            loaded = found;
+            loads++;
         } catch (GeneralSecurityException | IOException e) {
             throw unusable(e);
         }
@@ -124,6 +140,11 @@ public final class Credentials {
         return new ConfigException(
                 "could not use the certificates for TLS between members: " + cause.getMessage(),
                 "Check pgraft.tls_cert_file, pgraft.tls_key_file and pgraft.tls_ca_file.");
+    }
+
+    /** How often certificates were put to use. A reload of unchanged files does not count. */
+    public synchronized long loads() {
+        return loads;
     }
 
     AcceptedConnections accepted() {

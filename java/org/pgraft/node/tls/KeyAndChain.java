@@ -24,8 +24,8 @@ record KeyAndChain(List<X509Certificate> chain, PrivateKey key) {
     /**
      * Reads and checks certificate and key.
      *
-     * @throws ConfigException if a file is missing or invalid, if the certificate has expired, if the two files do not
-     *     match, or if others can read the key
+     * @throws ConfigException if a file is missing or invalid, if the certificate has expired, or if the two files do
+     *     not match
      */
     static KeyAndChain read(Path certificate, Path key) throws ConfigException {
         final KeyAndChain read = new KeyAndChain(certificates(certificate), key(key));
@@ -71,7 +71,6 @@ record KeyAndChain(List<X509Certificate> chain, PrivateKey key) {
 
     private static PrivateKey key(Path file) throws ConfigException {
         try (InputStream in = Files.newInputStream(file)) {
-            SecretFile.check(file, "private key file");
             return CertificateUtils.getPrivateKey(in);
         } catch (GeneralSecurityException | IllegalArgumentException e) {
             throw new ConfigException(

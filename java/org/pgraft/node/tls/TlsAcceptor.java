@@ -94,6 +94,7 @@ public final class TlsAcceptor {
                         .ifPresent(reason -> warn(context.channel().remoteAddress(), reason));
             }
             if (SslHandshakeCompletionEvent.SUCCESS.equals(event)) {
+                LOG.debug("completed a TLS handshake with {}", context.channel().remoteAddress());
                 credentials.accepted().add(context.channel());
             }
             context.fireUserEventTriggered(event);

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -125,19 +124,32 @@ public record CredentialsDirectory(Path path) {
                         .map(each -> each.root().certificate())
                         .distinct()
                         .collect(Collectors.joining()));
-        update(
-                passwords(),
-                credentials.accepted().stream()
-                        .map(each -> "*:*:*:" + each.role() + ":" + each.password() + "\n")
-                        .collect(Collectors.joining()));
-        update(
-                secrets(),
-                credentials.accepted().stream()
-                        .map(each -> each.role() + " " + each.scramSecret() + "\n")
-                        .collect(Collectors.joining()));
+        derivePasswords(credentials.accepted());
         update(path.resolve("roles.sql"), RoleScripts.REPAIR);
         update(path.resolve("role"), credentials.used().role());
         update(statusToken(), credentials.used().statusToken() + "\n");
+    }
+
+    /**
+     * A SCRAM secret takes long to compute, and clients wait for each start and for the reload of a promotion. The
+     * secrets are written first, so they are current if the passwords are.
+     */
+    private void derivePasswords(List<Generation> accepted) throws IOException {
+        final String passwords = accepted.stream()
+                .map(each -> "*:*:*:" + each.role() + ":" + each.password() + "\n")
+                .collect(Collectors.joining());
+        final String form = accepted.stream()
+                .map(each -> each.role() + " SCRAM-SHA-256\\$\\d+:[\\w+/=]+\\$[\\w+/=]{44}:[\\w+/=]{44}\n")
+                .collect(Collectors.joining());
+        if (content(passwords()).equals(passwords) && content(secrets()).matches(form)) {
+            return;
+        }
+        update(
+                secrets(),
+                accepted.stream()
+                        .map(each -> each.role() + " " + each.scramSecret() + "\n")
+                        .collect(Collectors.joining()));
+        update(passwords(), passwords);
     }
 
     /** Whether the certificate is missing, has another authority, or expires within 120 days. */
@@ -166,10 +178,14 @@ public record CredentialsDirectory(Path path) {
     }
 
     private static void update(Path file, String text) throws IOException {
-        final byte[] content = text.getBytes(StandardCharsets.UTF_8);
-        if (!Files.exists(file) || !Arrays.equals(content, Files.readAllBytes(file))) {
-            replace(file, content);
+        if (!content(file).equals(text)) {
+            replace(file, text.getBytes(StandardCharsets.UTF_8));
         }
+    }
+
+    /** Empty if the file is missing. */
+    private static String content(Path file) throws IOException {
+        return Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
     }
 
     private static void replace(Path file, byte[] content) throws IOException {

@@ -119,6 +119,9 @@ public final class Engine {
     private volatile boolean leaving;
     private final CompletableFuture<Replica> ready = new CompletableFuture<>();
 
+    /** See {@link Credentials#loads}; the first one is that of the start. Used by the worker's main thread. */
+    private long reportedLoads = 1;
+
     /** The newest settings. Only those that can change while the engine runs are read from here. */
     private volatile Settings reloaded;
 
@@ -632,6 +635,11 @@ public final class Engine {
             host.eventSink().report(EventKind.CERTIFICATES_REFUSED, e.getMessage());
             throw e;
         }
+        final long loads = network.credentials().loads();
+        if (loads == reportedLoads) {
+            return;
+        }
+        reportedLoads = loads;
         network.credentials()
                 .expiry()
                 .ifPresent(expiry -> host.eventSink()

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
@@ -142,6 +143,21 @@ final class CredentialsTest {
 
         credentials.reload(authority.settings(TlsMode.ON, authority.sign("n1", "IP:127.0.0.1")), HOST);
         assertNotSame(before, credentials.serverContext(), "earlier sessions must not be resumed");
+    }
+
+    @Test
+    void when_the_files_are_unchanged_then_a_reload_checks_only_their_permissions() throws Exception {
+        final TlsSettings settings = authority.settings(TlsMode.ON, member);
+        final Credentials credentials = Credentials.load(settings, HOST);
+        credentials.reload(settings, HOST);
+        assertEquals(1, credentials.loads());
+
+        Files.writeString(member.certificate(), "\n", StandardOpenOption.APPEND);
+        credentials.reload(settings, HOST);
+        assertEquals(2, credentials.loads());
+
+        Files.setPosixFilePermissions(member.key(), PosixFilePermissions.fromString("rw-r--r--"));
+        assertThrows(ConfigException.class, () -> credentials.reload(settings, HOST));
     }
 
     @Test

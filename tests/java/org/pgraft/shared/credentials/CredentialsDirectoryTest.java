@@ -46,6 +46,19 @@ final class CredentialsDirectoryTest {
     }
 
     @Test
+    void when_the_secrets_are_incomplete_or_of_another_password_then_they_are_derived_again() throws Exception {
+        String secrets = Files.readString(credentials.secrets());
+        Files.writeString(credentials.secrets(), secrets.substring(0, secrets.length() - 5));
+        credentials.derive(credentials.read());
+        assertEquals(secrets, Files.readString(credentials.secrets()));
+
+        Generation old = credentials.read().used();
+        Generation next = new Generation(old.root(), old.authority(), old.role(), "other", old.statusToken());
+        credentials.derive(SharedCredentials.of("orders", next));
+        assertEquals(next.role() + " " + next.scramSecret() + "\n", Files.readString(credentials.secrets()));
+    }
+
+    @Test
     void when_a_file_has_a_key_then_only_its_owner_can_read_it() throws Exception {
         for (Path file : List.of(credentials.shared(), credentials.certificate())) {
             assertEquals("rw-------", PosixFilePermissions.toString(Files.getPosixFilePermissions(file)));
