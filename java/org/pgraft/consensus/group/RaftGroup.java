@@ -139,6 +139,9 @@ public interface RaftGroup {
     /** Sends an empty log message to each follower. */
     void sendHeartbeats();
 
+    /** On a voter that follows a leader: opens the connections that it needs as the leader. Called regularly. */
+    void prepareLeadership();
+
     /** Called when a session on another member waits for the entries that are committed now. */
     void awaited(int member);
 

@@ -125,13 +125,25 @@ public final class KnownPeers {
         askAll(known);
     }
 
-    /** Connects to all members, so that an election needs no TLS handshake first. Called regularly. */
-    public void keepConnected() {
+    /**
+     * Connects to all members, so that neither an election nor the first request to a new leader needs a TLS handshake.
+     * Called regularly.
+     *
+     * @param hasLeader until there is a leader, only the connections for votes are worth their CPU time
+     */
+    public void keepConnected(boolean hasLeader) {
+        keepConnected(clients);
+        if (hasLeader) {
+            keepConnected(clients.bulk());
+        }
+    }
+
+    private void keepConnected(PeerClients connections) {
         members.get().forEach((id, address) -> {
             if (id != self
-                    && (!clients.connected(address) || clients.failure(address).isPresent())) {
+                    && (!connections.connected(address) || connections.failure(address).isPresent())) {
                 // The member closes a connection on which it receives nothing.
-                clients.call(address, request(cluster, self), CALL_NANOS);
+                connections.call(address, request(cluster, self), CALL_NANOS);
             }
         });
     }

@@ -1,11 +1,13 @@
 package org.pgraft.consensus.peer;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadFactory;
 import java.util.function.Consumer;
+import org.apache.ratis.thirdparty.com.google.protobuf.CodedOutputStream;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
 import org.apache.ratis.thirdparty.io.netty.bootstrap.Bootstrap;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
@@ -16,18 +18,20 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelOutboundHandlerAdapter;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.Epoll;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollEventLoopGroup;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollMode;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.nio.NioEventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioServerSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.socket.nio.NioSocketChannel;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.LengthFieldBasedFrameDecoder;
-import org.apache.ratis.thirdparty.io.netty.handler.codec.MessageToByteEncoder;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.protobuf.ProtobufDecoder;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.pgraft.node.proto.PeerProtos.CallProto;
@@ -49,6 +53,11 @@ public final class PeerChannels {
 
     static final int PREFACE_BYTES = PREFACE.length;
     static final int CONNECT_TIMEOUT_MILLIS = 1000;
+
+    /**
+     * By default, each message is followed by another read, with a new buffer, that finds nothing. Null omits the option.
+     */
+    static final EpollMode EPOLL_MODE = Epoll.isAvailable() ? EpollMode.LEVEL_TRIGGERED : null;
 
     private static final int LENGTH_BYTES = 4;
 
@@ -85,6 +94,7 @@ public final class PeerChannels {
                 .group(loop)
                 .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MILLIS)
+                .option(EpollChannelOption.EPOLL_MODE, EPOLL_MODE)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
@@ -133,19 +143,17 @@ public final class PeerChannels {
     }
 
     /** Writes a message after its length. Netty's encoders would need three buffers for that. */
-    private static final class Encoder extends MessageToByteEncoder<MessageLite> {
-        Encoder() {
-            super(MessageLite.class);
-        }
-
+    private static final class Encoder extends ChannelOutboundHandlerAdapter {
         @Override
-        protected ByteBuf allocateBuffer(ChannelHandlerContext context, MessageLite message, boolean direct) {
-            return context.alloc().ioBuffer(LENGTH_BYTES + message.getSerializedSize());
-        }
-
-        @Override
-        protected void encode(ChannelHandlerContext context, MessageLite message, ByteBuf out) {
-            out.writeInt(message.getSerializedSize()).writeBytes(message.toByteArray());
+        public void write(ChannelHandlerContext context, Object written, ChannelPromise promise) throws IOException {
+            if (!(written instanceof MessageLite message)) {
+                context.write(written, promise);
+                return;
+            }
+            final int length = message.getSerializedSize();
+            final byte[] frame = new byte[LENGTH_BYTES + length];
+            message.writeTo(CodedOutputStream.newInstance(frame, LENGTH_BYTES, length));
+            context.write(Unpooled.wrappedBuffer(frame).setInt(0, length), promise);
         }
     }
 }

@@ -31,6 +31,7 @@ import org.pgraft.node.runtime.HostNames;
 @SuppressWarnings("CollectionUndefinedEquality") // each call has its own future, so identity is right
 final class PeerClient {
     private static final long RETRY_MILLIS = 200;
+    private static final long REFUSED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /** For this time after an attempt without any response, calls fail without waiting for the next attempt. */
     private static final long SILENT_NANOS = TimeUnit.SECONDS.toNanos(2);
@@ -49,6 +50,7 @@ final class PeerClient {
     private volatile OutgoingCalls connection;
     private boolean isConnecting;
     private Future<?> retry = CompletableFuture.completedFuture(null);
+    private long attemptedNanos;
     private long silentUntil = System.nanoTime();
 
     /** Why the last attempt to connect has failed; null if it has not. */
@@ -127,8 +129,15 @@ final class PeerClient {
         }
     }
 
+    /** For callers that ask many times per second. Attempts that fail take CPU time from the election of a leader. */
+    void connectUnlessRefused() {
+        if (connectFailure == null || System.nanoTime() - attemptedNanos > REFUSED_NANOS) {
+            connect();
+        }
+    }
+
     /** Starts to connect, unless that is not necessary. */
-    void connect() {
+    private void connect() {
         if (isConnecting || isConnected()) {
             return;
         }
@@ -166,6 +175,7 @@ final class PeerClient {
             return;
         }
         final long now = System.nanoTime();
+        attemptedNanos = now;
         final boolean isSilent = now - beginNanos >= TimeUnit.MILLISECONDS.toNanos(PeerChannels.CONNECT_TIMEOUT_MILLIS);
         silentUntil = isSilent ? now + SILENT_NANOS : now;
         failUnlessWaiting();

@@ -105,7 +105,7 @@ public final class PeerClients implements AutoCloseable {
         if (client.isConnected()) {
             return true;
         }
-        execute(client::connect);
+        execute(client::connectUnlessRefused);
         return false;
     }
 

@@ -19,6 +19,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
+import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.node.runtime.EngineThreads;
 
@@ -88,6 +89,7 @@ public final class PeerPort implements AutoCloseable {
                 .group(loop)
                 .channelFactory(channels)
                 .handler(limiter)
+                .childOption(EpollChannelOption.EPOLL_MODE, PeerChannels.EPOLL_MODE)
                 .childHandler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel accepted) {

@@ -3,6 +3,7 @@ package org.pgraft.consensus.ratis;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -238,6 +239,16 @@ final class RatisGroup implements RaftGroup {
     @Override
     public void sendHeartbeats() {
         transport.sendHeartbeats();
+    }
+
+    @Override
+    public void prepareLeadership() {
+        if (role() == Role.FOLLOWER && leader() != 0) {
+            final Map<RaftPeerId, InetSocketAddress> others = new HashMap<>();
+            members().forEach((member, address) -> others.put(RatisPeers.id(member), address));
+            others.remove(RatisPeers.id(node));
+            transport.spares().keep(others, requests::header);
+        }
     }
 
     @Override

@@ -60,10 +60,11 @@ final class RatisInternals {
         call(SET_ROLE, member, role, "its configuration");
     }
 
-    /** Sets the time of the leader's last message, if the member is a follower. */
-    static void setLastMessage(RaftServer.Division member, Timestamp time) {
-        ((Optional<?>) call(GET_FOLLOWER_STATE, call(GET_ROLE, member)))
-                .ifPresent(follower -> set(LAST_MESSAGE, follower, time));
+    /** Sets the time of the leader's last message. Returns false if the member is no follower. */
+    static boolean setLastMessage(RaftServer.Division member, Timestamp time) {
+        final Optional<?> follower = (Optional<?>) call(GET_FOLLOWER_STATE, call(GET_ROLE, member));
+        follower.ifPresent(state -> set(LAST_MESSAGE, state, time));
+        return follower.isPresent();
     }
 
     static void endCatchUp(FollowerInfo follower) {

@@ -6,7 +6,9 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.ClientId;
 import org.apache.ratis.protocol.GroupManagementRequest;
 import org.apache.ratis.protocol.Message;
@@ -37,6 +39,15 @@ final class RatisRequests {
     GroupManagementRequest open(List<RaftPeer> peers) {
         return GroupManagementRequest.newAdd(
                 client, server, callIds.incrementAndGet(), RaftGroup.valueOf(group, peers), false);
+    }
+
+    /** The header of a message from this node to another member. */
+    RaftRpcRequestProto header(RaftPeerId member) {
+        return RaftRpcRequestProto.newBuilder()
+                .setRequestorId(server.toByteString())
+                .setReplyId(member.toByteString())
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(group.toByteString()))
+                .build();
     }
 
     RaftClientRequest append(ByteBuffer entry) {

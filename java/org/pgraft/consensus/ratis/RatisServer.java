@@ -267,7 +267,7 @@ public final class RatisServer implements AutoCloseable {
             }
             return accepted;
         };
-        port.receiveLog(accepted -> transport.accept(accepted, check, peers.confirm()));
+        port.receiveLog(accepted -> transport.accept(accepted, check, LeaderContact::record, peers.confirm()));
         port.serve(peers.handler());
     }
 

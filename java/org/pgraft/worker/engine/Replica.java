@@ -403,7 +403,8 @@ final class Replica implements SurvivingNode.Running {
 
     private void keepConnected() {
         if (raft.isMember()) {
-            knownPeers.keepConnected();
+            knownPeers.keepConnected(raft.leader() != 0);
+            raft.prepareLeadership();
             parts.run().repair().guard().contactSilent(raft);
         }
     }

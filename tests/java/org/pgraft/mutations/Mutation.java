@@ -16,6 +16,7 @@ enum Mutation {
     COUNT_OTHER_TERMS(4, List.of("hanging_step_down_long_lease"), Set.of("lease", "linearizability")),
     SKIP_CONFIRMATION_RECORD(4, List.of("isolate_leader_long_lease"), Set.of("lease", "linearizability")),
     TAKE_TIME_AFTER_SENDING(4, List.of("hanging_step_down_long_lease"), Set.of("lease", "linearizability")),
+    CONFIRM_ANY_SHORT_HEARTBEAT(4, List.of("hanging_step_down_long_lease"), Set.of("lease", "linearizability")),
     CHECK_LEASE_ONLY_BEFORE_READ(4, List.of("pause_idle_leader"), Set.of("linearizability")),
     USE_RATIS_READ_INDEX(5, List.of("isolate_leader_long_lease"), Set.of("linearizability")),
     SKIP_LOG_FSYNC(

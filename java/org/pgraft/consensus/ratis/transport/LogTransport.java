@@ -18,6 +18,8 @@ import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesReplyProto;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcReplyProto;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
@@ -26,11 +28,11 @@ import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelPromise;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
+import org.pgraft.consensus.lease.ShortHeartbeats;
 import org.pgraft.consensus.peer.PeerChannels;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.HostNames;
-import org.pgraft.shared.os.HostPort;
 
 /**
  * The connections on which a leader sends its log to the followers, and they respond. The messages are those of Ratis.
@@ -57,6 +59,7 @@ public final class LogTransport implements AutoCloseable {
     private final BootClock clock;
     private final Responses responses;
     private final Set<NettyLogAppender> appenders = ConcurrentHashMap.newKeySet();
+    private final SpareConnections spares = new SpareConnections(this);
     private volatile RaftServer server;
     private volatile Consumer<RaftPeerId> leaderDisconnected = leader -> {};
 
@@ -71,6 +74,13 @@ public final class LogTransport implements AutoCloseable {
          * @param sentNanos time on the clock before the message was created that the follower has answered
          */
         void responded(RaftPeerId follower, long term, long connectedNanos, long sentNanos);
+    }
+
+    /** Records a short heartbeat in Ratis. */
+    @FunctionalInterface
+    public interface Contact {
+        /** Returns false if the member does not follow the sender in this term. */
+        boolean record(RaftServer.Division member, RaftPeerId sender, long term);
     }
 
     /**
@@ -115,14 +125,17 @@ public final class LogTransport implements AutoCloseable {
      * @return completes when the handlers are ready
      */
     public ChannelFuture accept(
-            Channel accepted, BiPredicate<AppendEntriesRequestProto, SocketAddress> check, LongUnaryOperator confirm) {
+            Channel accepted,
+            BiPredicate<AppendEntriesRequestProto, SocketAddress> check,
+            Contact contact,
+            LongUnaryOperator confirm) {
         final ChannelPromise moved = accepted.newPromise();
         moved.addListener(registered -> {
             PeerChannels.addCodec(
                     accepted,
                     requestBytesMax,
                     AppendEntriesRequestProto.getDefaultInstance(),
-                    new LogRequestHandler(this, server, check, confirm));
+                    new LogRequestHandler(this, server, check, contact, confirm));
             accepted.config().setAutoRead(true);
         });
         accepted.config().setAutoRead(false);
@@ -133,6 +146,34 @@ public final class LogTransport implements AutoCloseable {
     /** Sends a heartbeat to each follower that receives the log through this object. */
     public void sendHeartbeats() {
         appenders.forEach(NettyLogAppender::sendHeartbeat);
+    }
+
+    /** The connections for the time when this node is the leader. */
+    public SpareConnections spares() {
+        return spares;
+    }
+
+    /** See {@link ShortHeartbeats}. */
+    static AppendEntriesRequestProto shortHeartbeat(long callId) {
+        return AppendEntriesRequestProto.newBuilder()
+                .setServerRequest(RaftRpcRequestProto.newBuilder().setCallId(callId))
+                .build();
+    }
+
+    static AppendEntriesReplyProto shortResponse(long callId, long term) {
+        return AppendEntriesReplyProto.newBuilder()
+                .setServerReply(RaftRpcReplyProto.newBuilder().setCallId(callId))
+                .setTerm(term)
+                .build();
+    }
+
+    /** Each message of Ratis names the leader. */
+    static boolean isShort(AppendEntriesRequestProto message) {
+        return message.getServerRequest().getRequestorId().isEmpty();
+    }
+
+    static boolean isShort(AppendEntriesReplyProto response) {
+        return response.getServerReply().getRequestorId().isEmpty();
     }
 
     /** Passes a message of a leader to Ratis. Called on the event loop. */
@@ -173,11 +214,13 @@ public final class LogTransport implements AutoCloseable {
      *
      * @param attempt selects one of the addresses, if the host name has several
      */
-    static InetSocketAddress resolve(String member, int attempt) throws ExecutionException, InterruptedException {
-        final InetSocketAddress address = HostPort.parse(member);
-        final List<InetAddress> resolved =
-                HostNames.KNOWN.resolve(address.getHostString()).get();
-        return new InetSocketAddress(resolved.get(attempt % resolved.size()), address.getPort());
+    static InetSocketAddress resolve(InetSocketAddress member, int attempt)
+            throws ExecutionException, InterruptedException {
+        return select(HostNames.KNOWN.resolve(member.getHostString()).get(), member.getPort(), attempt);
+    }
+
+    static InetSocketAddress select(List<InetAddress> resolved, int port, int attempt) {
+        return new InetSocketAddress(resolved.get(Math.floorMod(attempt, resolved.size())), port);
     }
 
     /**

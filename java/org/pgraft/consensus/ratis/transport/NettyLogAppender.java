@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -27,10 +29,8 @@ import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler.Sharable;
-import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
-import org.apache.ratis.thirdparty.io.netty.channel.SimpleChannelInboundHandler;
+import org.pgraft.consensus.lease.ShortHeartbeats;
+import org.pgraft.shared.os.HostPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,6 +61,9 @@ public final class NettyLogAppender extends LogAppenderBase {
      * wait longer and longer between retransmissions.
      */
     private static final long SILENCE_MILLIS_MAX = 3000;
+
+    /** How long a {@linkplain SpareConnections spare connection} may be silent before it counts as dead. */
+    private static final long SPARE_MILLIS = 300;
 
     private static final long RETRY_MILLIS_MAX = 100;
 
@@ -133,8 +136,26 @@ public final class NettyLogAppender extends LogAppenderBase {
 
     /** Sends a heartbeat now, unless a snapshot is sent. Never blocks. */
     void sendHeartbeat() {
-        heartbeatRequested = true;
-        send();
+        final Connection current = connection;
+        if (current != null && mayBeShort(current)) {
+            getFollower().updateLastRpcSendTime(true);
+            final Channel channel = current.channels.heartbeats();
+            channel.writeAndFlush(LogTransport.shortHeartbeat(nextCallId()), channel.voidPromise());
+        } else {
+            heartbeatRequested = true;
+            send();
+        }
+    }
+
+    /** Reads the end of the log with the locks of Ratis, as for a full heartbeat. So both wait while Ratis hangs. */
+    private boolean mayBeShort(Connection current) {
+        final RaftLog log = getRaftLog();
+        return current.doubtful.isEmpty()
+                && current.shortHeartbeats.maySend(transport.nanos(), log.getNextIndex(), log.getLastCommittedIndex());
+    }
+
+    private long nextCallId() {
+        return lastCallId.accumulateAndGet(transport.nanos(), (last, now) -> Math.max(last + 1, now));
     }
 
     /**
@@ -165,13 +186,14 @@ public final class NettyLogAppender extends LogAppenderBase {
                 }
             } finally {
                 connection = null;
-                opened.close();
+                opened.end();
             }
             reachable = opened.answered;
             attempt = opened.answered ? 0 : attempt + 1;
             if (isRunning()) {
                 pauseMillis = opened.answered && !opened.failed ? 1 : Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
-                TimeUnit.MILLISECONDS.sleep(pauseMillis);
+                // Attempts to reach a member that has failed take CPU time from the election of a primary.
+                TimeUnit.MILLISECONDS.sleep(opened.connectedNanos == 0 ? RETRY_MILLIS_MAX : pauseMillis);
             }
         }
     }
@@ -187,7 +209,7 @@ public final class NettyLogAppender extends LogAppenderBase {
             } else {
                 connection = opened;
                 send();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(getHeartbeatWaitTimeMs()));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(opened.waitMillis()));
             }
         }
     }
@@ -211,7 +233,7 @@ public final class NettyLogAppender extends LogAppenderBase {
         } catch (IOException | RuntimeException e) {
             LOG.info("could not send the log to {}", getFollower().getPeer(), e);
             current.failed = true;
-            current.close();
+            current.channels.close();
         }
     }
 
@@ -236,7 +258,7 @@ public final class NettyLogAppender extends LogAppenderBase {
         if (heartbeat) {
             heartbeatRequested = false;
         }
-        final long callId = lastCallId.updateAndGet(last -> Math.max(last + 1, transport.nanos()));
+        final long callId = nextCallId();
         final AppendEntriesRequestProto request = newRequest(current, callId, entries && getHeartbeatWaitTimeMs() > 0);
         if (request == null) {
             // The log does not contain the next entry any more.
@@ -251,7 +273,8 @@ public final class NettyLogAppender extends LogAppenderBase {
         }
         follower.updateLastRpcSendTime(count == 0);
         final Channel unused = current.unused.poll();
-        final Channel channel = unused != null ? unused : count == 0 ? current.heartbeats : current.entries;
+        final Channel channel =
+                unused != null ? unused : count == 0 ? current.channels.heartbeats() : current.channels.entries();
         // Also from the event loop, because a direct write would overtake the earlier messages of other threads.
         channel.eventLoop().execute(() -> channel.writeAndFlush(request, channel.voidPromise()));
         return true;
@@ -307,12 +330,8 @@ public final class NettyLogAppender extends LogAppenderBase {
     /** A message with entries that the follower has not answered. */
     private record Unanswered(long firstIndex, int bytes) {}
 
-    /**
-     * A connection to the follower, and the handler of its responses. Heartbeats have their own TCP connection, so that
-     * they do not wait for entries on a slow network.
-     */
-    @Sharable
-    private final class Connection extends SimpleChannelInboundHandler<AppendEntriesReplyProto> {
+    /** This appender's use of a connection to the follower. It handles the responses. */
+    private final class Connection implements LogConnection.Listener {
         /** By call id. */
         private final Map<Long, Unanswered> unanswered = new ConcurrentHashMap<>();
 
@@ -325,11 +344,15 @@ public final class NettyLogAppender extends LogAppenderBase {
          */
         private final Queue<Channel> unused = new ArrayDeque<>();
 
-        private volatile Channel entries;
-        private volatile Channel heartbeats;
+        /** Those of a spare connection that have not yet shown that they still work. */
+        private final Set<Channel> doubtful = ConcurrentHashMap.newKeySet();
+
+        private InetSocketAddress address;
+        private volatile LogConnection channels;
         private volatile long connectedNanos;
         private volatile boolean answered;
         private volatile long respondedAt = System.nanoTime();
+        private volatile ShortHeartbeats shortHeartbeats = ShortHeartbeats.NONE;
 
         /** Whether an error on this node has closed the connection. */
         private volatile boolean failed;
@@ -351,34 +374,48 @@ public final class NettyLogAppender extends LogAppenderBase {
 
         /** @param attempt selects one of the addresses, if the host name has several */
         void connect(int attempt) throws IOException, ExecutionException, InterruptedException {
-            final InetSocketAddress address = LogTransport.resolve(RaftCalls.addressOf(NettyLogAppender.this), attempt);
+            address = HostPort.parse(RaftCalls.addressOf(NettyLogAppender.this));
+            final Optional<LogConnection> spare = transport.spares().take(getFollowerId(), address);
+            channels = spare.isPresent()
+                    ? spare.get()
+                    : new LogConnection(transport, LogTransport.resolve(address, attempt));
             // The time for the host name does not count.
             respondedAt = System.nanoTime();
-            final ChannelFuture first = transport.connect(address, this);
-            final ChannelFuture second = transport.connect(address, this);
-            heartbeats = first.channel();
-            entries = second.channel();
-            first.sync();
-            second.sync();
+            channels.awaitConnected();
             connectedNanos = transport.nanos();
-            unused.addAll(List.of(heartbeats, entries));
+            unused.addAll(List.of(channels.heartbeats(), channels.entries()));
+            if (spare.isPresent()) {
+                doubtful.addAll(unused);
+            }
+            channels.listen(this);
         }
 
-        void close() {
-            if (entries != null) {
-                heartbeats.close();
-                entries.close();
+        /** Keeps a connection that has worked until the end of the leadership, for the next one. */
+        void end() {
+            if (!isRunning() && answered && isAlive() && unanswered.isEmpty() && silenceMillis() < SPARE_MILLIS) {
+                transport.spares().put(getFollowerId(), address, channels);
+            } else if (channels != null) {
+                channels.close();
             }
         }
 
+        private long silenceMillis() {
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - respondedAt);
+        }
+
         boolean isAlive() {
-            final long silenceMillis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - respondedAt);
-            return heartbeats.isActive()
-                    && entries.isActive()
-                    && silenceMillis
+            final long usedMillis = TimeUnit.NANOSECONDS.toMillis(transport.nanos() - connectedNanos);
+            return channels.isActive()
+                    && (doubtful.isEmpty() || usedMillis < SPARE_MILLIS)
+                    && silenceMillis()
                             < Math.max(
                                     SILENCE_MILLIS_MAX,
                                     2L * getServer().properties().minRpcTimeoutMs());
+        }
+
+        /** When {@link #isAlive} must be checked again, or a heartbeat is due. */
+        long waitMillis() {
+            return Math.min(getHeartbeatWaitTimeMs(), doubtful.isEmpty() ? Long.MAX_VALUE : SPARE_MILLIS);
         }
 
         /**
@@ -393,22 +430,43 @@ public final class NettyLogAppender extends LogAppenderBase {
                                             .mapToLong(Unanswered::bytes)
                                             .sum()
                                     < UNANSWERED_BYTES_MAX
-                            && entries.isWritable());
+                            && channels.entries().isWritable());
         }
 
         @Override
-        protected void channelRead0(ChannelHandlerContext context, AppendEntriesReplyProto response) {
-            final FollowerInfo follower = getFollower();
-            final Unanswered request =
-                    unanswered.remove(response.getServerReply().getCallId());
-            answered = true;
+        public void received(Channel channel, AppendEntriesReplyProto response) {
+            final long callId = response.getServerReply().getCallId();
+            if (callId < connectedNanos) {
+                // The appender of an earlier term has sent the message.
+                return;
+            }
             respondedAt = System.nanoTime();
-            follower.updateLastRpcResponseTime();
+            getFollower().updateLastRpcResponseTime();
+            if (!LogTransport.isShort(response)) {
+                doubtful.remove(channel);
+                answered = true;
+                passToRatis(response, unanswered.remove(callId));
+                notifyLogAppender();
+            }
+            transport.responded(getFollowerId(), response.getTerm(), connectedNanos, callId);
+        }
+
+        /** @param request null for a heartbeat, and for entries that are already sent again */
+        private void passToRatis(AppendEntriesReplyProto response, Unanswered request) {
+            final FollowerInfo follower = getFollower();
+            shortHeartbeats = ShortHeartbeats.NONE;
             switch (response.getResult()) {
                 case SUCCESS -> {
                     getLeaderState().onFollowerCommitIndex(follower, response.getFollowerCommit());
                     if (follower.updateMatchIndex(response.getMatchIndex())) {
                         getLeaderState().onFollowerSuccessAppendEntries(follower);
+                    }
+                    // Ratis follows the progress of a new member by its responses.
+                    if (response.getIsHearbeat() && !getLeaderState().isFollowerBootstrapping(follower)) {
+                        shortHeartbeats = new ShortHeartbeats(
+                                response.getServerReply().getCallId(),
+                                response.getNextIndex(),
+                                response.getFollowerCommit());
                     }
                 }
                 case NOT_LEADER -> onFollowerTerm(response.getTerm());
@@ -424,30 +482,16 @@ public final class NettyLogAppender extends LogAppenderBase {
                 default -> throw new IllegalArgumentException("unknown result " + response.getResult());
             }
             getLeaderState().onAppendEntriesReply(NettyLogAppender.this, response);
-            notifyLogAppender();
-            transport.responded(
-                    getFollowerId(),
-                    response.getTerm(),
-                    connectedNanos,
-                    response.getServerReply().getCallId());
         }
 
         @Override
-        public void channelWritabilityChanged(ChannelHandlerContext context) {
+        public void writabilityChanged() {
             notifyLogAppender();
         }
 
         @Override
-        public void channelInactive(ChannelHandlerContext context) {
+        public void closed() {
             LockSupport.unpark(thread);
-        }
-
-        @Override
-        public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
-            if (context.channel().isOpen()) {
-                LOG.info("closing the connection to {}: {}", getFollower().getPeer(), cause.toString());
-                context.close();
-            }
         }
     }
 }

@@ -24,7 +24,9 @@ public final class LeaseSimulation {
         NONE,
         COUNT_OTHER_TERMS,
         SKIP_CONFIRMATION_RECORD,
-        TAKE_TIME_AFTER_SENDING
+        TAKE_TIME_AFTER_SENDING,
+        CONFIRM_ANY_SHORT_HEARTBEAT,
+        SKIP_SHORT_CONFIRMATION_RECORD
     }
 
     /** What goes wrong. */

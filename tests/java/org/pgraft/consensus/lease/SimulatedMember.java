@@ -72,6 +72,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
     private int committed;
     private final Set<Integer> votes = new HashSet<>();
     private final Map<Integer, Integer> matching = new HashMap<>();
+    private final Map<Integer, ShortHeartbeats> shortHeartbeats = new HashMap<>();
     private final Map<Integer, CompletableFuture<Boolean>> uncommitted = new HashMap<>();
 
     private long pausedUntil;
@@ -302,6 +303,7 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
             leads = true;
             setLeader(id);
             matching.clear();
+            shortHeartbeats.clear();
             uncommitted.clear();
             append(Optional.empty(), Optional.empty());
         }
@@ -325,15 +327,32 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
 
     /** Sends the log, which stands for both entries and heartbeats. */
     void replicate() {
+        members.stream().filter(other -> other != this).forEach(this::replicate);
+    }
+
+    private void replicate(SimulatedMember other) {
         final long leaderTerm = term;
         final List<Entry> entries = log;
         final int commitIndex = committed;
         final long sentNanos = nanos();
-        for (SimulatedMember other : members) {
-            if (other != this) {
-                other.deliver(this, () -> other.receive(this, leaderTerm, entries, commitIndex, sentNanos));
-            }
+        other.deliver(this, () -> other.receive(this, leaderTerm, entries, commitIndex, sentNanos));
+    }
+
+    private void receiveShort(SimulatedMember leader, long leaderTerm, long sentNanos) {
+        final long confirmed;
+        if (ShortHeartbeats.mayAccept(leader.id, leaderTerm, leaderId, term)) {
+            heardNanos = nanos();
+            resetElectionTimer();
+            confirmed = mutation == Mutation.SKIP_SHORT_CONFIRMATION_RECORD
+                    ? term
+                    : voter.confirm(() -> term, heardNanos).term();
+        } else if (mutation == Mutation.CONFIRM_ANY_SHORT_HEARTBEAT) {
+            confirmed = leaderTerm;
+        } else {
+            receive(leader, leaderTerm, List.of(), 0, sentNanos);
+            return;
         }
+        leader.deliver(this, () -> leader.receiveResponse(id, leaderTerm, 0, confirmed, sentNanos));
     }
 
     private void receive(
@@ -354,9 +373,14 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
             final long confirmed = mutation == Mutation.SKIP_CONFIRMATION_RECORD
                     ? term
                     : voter.confirm(() -> term, receivedNanos).term();
-            leader.deliver(
-                    this,
-                    () -> leader.receiveResponse(id, leaderTerm, accepted ? entries.size() : 0, confirmed, sentNanos));
+            final ShortHeartbeats position =
+                    accepted ? new ShortHeartbeats(sentNanos, log.size(), committed) : ShortHeartbeats.NONE;
+            leader.deliver(this, () -> {
+                if (leader.term == leaderTerm) {
+                    leader.shortHeartbeats.put(id, position);
+                }
+                leader.receiveResponse(id, leaderTerm, accepted ? entries.size() : 0, confirmed, sentNanos);
+            });
         });
     }
 
@@ -408,7 +432,15 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
 
     @Override
     public void sendHeartbeats() {
-        replicate();
+        final long leaderTerm = term;
+        final long now = nanos();
+        for (SimulatedMember other : members) {
+            if (shortHeartbeats.getOrDefault(other.id, ShortHeartbeats.NONE).maySend(now, log.size(), committed)) {
+                other.deliver(this, () -> other.receiveShort(this, leaderTerm, now));
+            } else if (other != this) {
+                replicate(other);
+            }
+        }
     }
 
     @Override

@@ -114,12 +114,15 @@ final class DurableResponsesTest {
                             .newFactory(PgraftRpcType.parameters(null, transport, null, follower.number())))
                     .newRaftServerRpc(server(response(AppendResult.SUCCESS, 7)));
             follower.port()
-                    .receiveLog(accepted -> transport.accept(accepted, (message, address) -> true, received -> 1));
+                    .receiveLog(accepted -> transport.accept(accepted, (message, address) -> true, LeaderContact::record, received -> 1));
             leader.connect(follower.address());
             flushIndex = 6;
             DataOutputStream out = new DataOutputStream(leader.getOutputStream());
-            out.writeInt(MESSAGE.getSerializedSize());
-            MESSAGE.writeTo(out);
+            currentTerm = 1;
+            AppendEntriesRequestProto message =
+                    MESSAGE.toBuilder().setLeaderTerm(currentTerm).build();
+            out.writeInt(message.getSerializedSize());
+            message.writeTo(out);
             leader.setSoTimeout(1000);
             DataInputStream in = new DataInputStream(leader.getInputStream());
             assertThrows(SocketTimeoutException.class, in::readInt);

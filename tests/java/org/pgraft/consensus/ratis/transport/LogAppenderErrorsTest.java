@@ -152,6 +152,7 @@ final class LogAppenderErrorsTest {
             case "getStartIndex" -> 0L;
             case "getNextIndex" -> (long) log.size();
             case "getTermIndex" -> TermIndex.valueOf(1, (long) arguments[0]);
+            case "getLastCommittedIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "get" -> read((long) arguments[0]);
             default -> throw new UnsupportedOperationException(method);
         });
@@ -176,7 +177,9 @@ final class LogAppenderErrorsTest {
                         .build();
             }
             case "isFollowerBootstrapping" -> {
-                final boolean asked = needsSnapshot;
+                // The event loop also asks, for another reason.
+                final boolean asked =
+                        needsSnapshot && !Thread.currentThread().getName().equals("pgraft-log");
                 if (asked) {
                     needsSnapshot = false;
                 }
@@ -263,6 +266,7 @@ final class LogAppenderErrorsTest {
             throws IOException {
         final byte[] response = AppendEntriesReplyProto.newBuilder()
                 .setServerReply(RaftRpcReplyProto.newBuilder()
+                        .setRequestorId(RatisPeers.id(1).toByteString())
                         .setCallId(message.getServerRequest().getCallId()))
                 .setMatchIndex(confirmed)
                 .setIsHearbeat(message.getEntriesCount() == 0)

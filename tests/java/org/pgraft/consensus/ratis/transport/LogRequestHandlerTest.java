@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
@@ -49,6 +50,8 @@ final class LogRequestHandlerTest {
     private volatile boolean isFollower = true;
     private volatile boolean isAlive = true;
     private volatile boolean isMember = true;
+    private volatile boolean isFollowing = true;
+    private final BlockingQueue<String> contacts = new LinkedBlockingQueue<>();
     private TestPort server;
     private Socket leader;
 
@@ -69,7 +72,11 @@ final class LogRequestHandlerTest {
     }
 
     private ChannelFuture accept(Channel accepted) {
-        return transport.accept(accepted, (message, address) -> isMember, receivedNanos -> currentTerm);
+        return transport.accept(accepted, (message, address) -> isMember, this::recordContact, receivedNanos -> currentTerm);
+    }
+
+    private boolean recordContact(RaftServer.Division member, RaftPeerId sender, long term) {
+        return isFollowing && contacts.add(sender + " in " + term);
     }
 
     private RaftServer follower() {
@@ -88,13 +95,23 @@ final class LogRequestHandlerTest {
     private static AppendEntriesReplyProto response(AppendEntriesRequestProto message) {
         return AppendEntriesReplyProto.newBuilder()
                 .setServerReply(RaftRpcReplyProto.newBuilder()
+                        .setRequestorId(LEADER.toByteString())
                         .setCallId(message.getServerRequest().getCallId()))
                 .setTerm(TERM)
                 .build();
     }
 
+    private void sendShort(long callId) throws IOException {
+        send(LogTransport.shortHeartbeat(callId).toByteArray());
+    }
+
     private void send(long callId) throws IOException {
+        send(callId, TERM);
+    }
+
+    private void send(long callId, long term) throws IOException {
         send(AppendEntriesRequestProto.newBuilder()
+                .setLeaderTerm(term)
                 .setServerRequest(RaftRpcRequestProto.newBuilder()
                         .setCallId(callId)
                         .setRequestorId(LEADER.toByteString())
@@ -129,6 +146,37 @@ final class LogRequestHandlerTest {
         send(2);
         assertEquals(1, receiveCallId());
         assertEquals(2, receiveCallId());
+    }
+
+    @Test
+    void when_a_heartbeat_is_short_then_the_contact_is_recorded_before_the_response() throws Exception {
+        send(1);
+        receive();
+        sendShort(2);
+        assertEquals(LogTransport.shortResponse(2, TERM), receive());
+        assertEquals(LEADER + " in " + TERM, contacts.poll());
+        assertEquals(List.of(1L), List.copyOf(received));
+    }
+
+    @Test
+    void when_a_short_heartbeat_is_not_from_the_current_leader_then_ratis_responds() throws Exception {
+        send(1);
+        receive();
+        isFollowing = false;
+        currentTerm = TERM + 1;
+        sendShort(2);
+        assertEquals(TERM + 1, receive().getTerm());
+        assertEquals(List.of(1L, 2L), List.copyOf(received));
+    }
+
+    @Test
+    void when_a_member_introduces_a_spare_connection_then_it_is_not_followed() throws Exception {
+        send(1, 0);
+        sendShort(2);
+        send(3);
+        assertEquals(3, receiveCallId());
+        assertNull(contacts.poll());
+        assertEquals(List.of(3L), List.copyOf(received));
     }
 
     @Test

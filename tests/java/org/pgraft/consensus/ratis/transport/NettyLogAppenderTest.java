@@ -1,29 +1,39 @@
 package org.pgraft.consensus.ratis.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
+import java.net.Socket;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftGroup;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.protocol.RaftPeer;
+import org.apache.ratis.protocol.RaftPeerId;
+import org.apache.ratis.server.RaftServer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.consensus.peer.TestPort;
+import org.pgraft.consensus.ratis.LeaderContact;
 import org.pgraft.consensus.ratis.RatisPeers;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Ports;
 import org.pgraft.node.settings.TlsMode;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.TestAuthority;
+import org.pgraft.shared.os.HostPort;
 
 /** Ratis servers that replicate texts. The members connect to each other through relays. */
 @Tag("slow")
@@ -141,5 +151,69 @@ final class NettyLogAppenderTest {
         Await.until(
                 "messages on two new connections", () -> members.get(follower).connections() >= used + 2);
         assertEquals(accepted + 2, relays.get(follower).accepted());
+    }
+
+    @Test
+    void when_a_follower_has_everything_then_short_heartbeats_keep_it_from_voting() throws Exception {
+        start(2, TestAuthority.none());
+        append("last");
+        final RaftMember leader = leader();
+        final RaftMember follower = members.get(1 - members.indexOf(leader));
+        awaitShortHeartbeat(leader, follower);
+        assertEquals(List.of("last"), Await.value("the commit", follower::applied, texts -> !texts.isEmpty()));
+
+        final RaftServer.Division member = follower.division();
+        final RaftPeerId sender = leader.division().getId();
+        final long term = member.getInfo().getCurrentTerm();
+        Await.until("the last message is old", () -> silenceMillis(member) > 500);
+        final long silence = silenceMillis(member);
+        assertFalse(LeaderContact.record(member, sender, term - 1));
+        assertFalse(LeaderContact.record(member, RatisPeers.id(3), term));
+        assertFalse(LeaderContact.record(leader.division(), sender, term));
+        Await.until(
+                "the contact is recorded",
+                () -> LeaderContact.record(member, sender, term) && silenceMillis(member) < silence);
+    }
+
+    private static void awaitShortHeartbeat(RaftMember leader, RaftMember follower) throws Exception {
+        Await.until("a short heartbeat", () -> {
+            leader.transport().sendHeartbeats();
+            return follower.shortHeartbeats() > 0;
+        });
+    }
+
+    private static long silenceMillis(RaftServer.Division follower) {
+        return follower.getInfo().getRoleInfoProto().getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_the_leader_has_a_spare_connection_then_it_opens_a_new_one_only_if_that_is_dead(boolean dead)
+            throws Exception {
+        start(2, TestAuthority.none());
+        append("first");
+        final RaftMember leader = leader();
+        final int follower = 1 - members.indexOf(leader);
+        final Relay relay = relays.get(follower);
+        final RaftPeerId id = RatisPeers.id(follower + 1);
+        final int used = Await.value("connections", members.get(follower)::connections, count -> count >= 2);
+        final List<Socket> inUse = relay.sockets();
+        leader.transport()
+                .spares()
+                .keep(
+                        Map.of(id, HostPort.parse(group.getPeer(id).getAddress())),
+                        member -> RaftRpcRequestProto.newBuilder()
+                                .setRequestorId(RatisPeers.id(1).toByteString())
+                                .build());
+        Await.until("the spare one is introduced", () -> members.get(follower).connections() == used + 2);
+        final int accepted = relay.accepted();
+        if (dead) {
+            relay.silence();
+        }
+        for (Socket socket : inUse) {
+            socket.close();
+        }
+        append("second");
+        assertEquals(dead ? accepted + 2 : accepted, relay.accepted());
     }
 }

@@ -23,6 +23,7 @@ import org.apache.ratis.protocol.RaftClientAsynchronousProtocol;
 import org.apache.ratis.protocol.RaftClientReply;
 import org.apache.ratis.protocol.RaftClientRequest;
 import org.apache.ratis.protocol.RaftGroup;
+import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage;
@@ -36,6 +37,7 @@ import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.consensus.ratis.CommitNotifier;
+import org.pgraft.consensus.ratis.LeaderContact;
 import org.pgraft.consensus.ratis.PgraftRpcType;
 import org.pgraft.consensus.ratis.RatisPeers;
 import org.pgraft.consensus.ratis.RatisProperties;
@@ -54,6 +56,7 @@ final class RaftMember implements AutoCloseable {
     private final ClientId client = ClientId.randomId();
     private final List<String> applied = new CopyOnWriteArrayList<>();
     private final Set<SocketAddress> identified = ConcurrentHashMap.newKeySet();
+    private final AtomicLong shortHeartbeats = new AtomicLong();
     private final AtomicLong callIds = new AtomicLong();
     private final ScheduledExecutorService scheduler = EngineThreads.single("test");
     private final LogTransport transport;
@@ -89,7 +92,12 @@ final class RaftMember implements AutoCloseable {
         server.start();
         peerPort = TestPort.open(port, credentials, this::vote).port();
         peerPort.receiveLog(
-                accepted -> transport.accept(accepted, (message, from) -> identify(from), this::currentTerm));
+                accepted -> transport.accept(accepted, (message, from) -> identify(from), this::recordContact, this::currentTerm));
+    }
+
+    private boolean recordContact(RaftServer.Division member, RaftPeerId sender, long term) {
+        shortHeartbeats.incrementAndGet();
+        return LeaderContact.record(member, sender, term);
     }
 
     private boolean identify(SocketAddress from) {
@@ -134,6 +142,19 @@ final class RaftMember implements AutoCloseable {
                         .setMessage(Message.valueOf(text))
                         .setType(RaftClientRequest.writeRequestType())
                         .build());
+    }
+
+    LogTransport transport() {
+        return transport;
+    }
+
+    RaftServer.Division division() throws IOException {
+        return server.getDivision(group.getGroupId());
+    }
+
+    /** The number of those that have arrived. */
+    long shortHeartbeats() {
+        return shortHeartbeats.get();
     }
 
     List<String> applied() {

@@ -1,10 +1,13 @@
 package org.pgraft.consensus.ratis.transport;
 
 import java.io.IOException;
+import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -12,6 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Relay implements AutoCloseable {
     private final ServerSocket listening = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
     private final List<Socket> sockets = new CopyOnWriteArrayList<>();
+    private final Set<Socket> silent = ConcurrentHashMap.newKeySet();
     private final AtomicInteger accepted = new AtomicInteger();
     private final int target;
 
@@ -29,12 +33,22 @@ final class Relay implements AutoCloseable {
         return accepted.get();
     }
 
+    /** Both ends of the present connections. */
+    List<Socket> sockets() {
+        return List.copyOf(sockets);
+    }
+
     /** Closes all connections. New ones are forwarded. */
     void cut() throws IOException {
         for (Socket socket : sockets) {
             socket.close();
             sockets.remove(socket);
         }
+    }
+
+    /** Lets the present connections lose all data, as after a firewall has forgotten them. New ones are forwarded. */
+    void silence() {
+        silent.addAll(sockets);
     }
 
     @Override
@@ -81,10 +95,16 @@ final class Relay implements AutoCloseable {
         }
     }
 
-    private static void copy(Socket from, Socket to) throws IOException {
+    private void copy(Socket from, Socket to) throws IOException {
         try (from;
                 to) {
-            from.getInputStream().transferTo(to.getOutputStream());
+            final InputStream in = from.getInputStream();
+            final byte[] data = new byte[8192];
+            for (int length = in.read(data); length > 0; length = in.read(data)) {
+                if (!silent.contains(from)) {
+                    to.getOutputStream().write(data, 0, length);
+                }
+            }
         }
     }
 }
