@@ -181,7 +181,7 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 # Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,cloud,work,large,fencing,idle,
 # upgrades,debian
 # RUN_SECONDS=5 RUNS=3 OUTAGES=30 SETTINGS="name=value;…" WRITE_DOCS=1
-# For PARTS=failovers: CAUSES=kill,lowest_ttl,loaded_kill,switchover,
+# For PARTS=failovers: CAUSES=kill,first_kill,lowest_ttl,loaded_kill,switchover,
 # pooled_switchover,isolation,freeze,backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset,
 # busy_core,cpu_quota,packet_loss,standbys_pause;
 # PATRONI=0 compares with Patroni's last results, without running it

@@ -407,9 +407,11 @@ standby_round(PgraftFailover *failover, int64 promised, PgraftFailoverAction act
 	}
 	if (action == PGRAFT_FAILOVER_PROMOTE && failover->promotable)
 	{
-		pgraft_quorum_check();
 		promote(promised);
 		check_promotion(failover, promised);
+		/* Only now, because the postmaster would reload its files before it passes on the request. */
+		if (failover->promoting != 0)
+			pgraft_quorum_check();
 		return true;
 	}
 	if (catches_up(failover, action))

@@ -37,7 +37,10 @@
 /* The interval after an error.  An operator can correct it without changing a configuration file. */
 #define RETRY_NS (5 * PGRAFT_NS_PER_S)
 
-/* After this time, a restart no longer waits for the result. */
+/* After an outage, clients get all CPU time for so long, to connect again. */
+#define RECONNECT_NS (2 * PGRAFT_NS_PER_S)
+
+/* After this time, a restart no longer waits for the result, and a regular trial no longer for a primary. */
 #define PATIENCE_NS (10 * PGRAFT_NS_PER_S)
 
 /* The first character of the script's output.  Any other one means that there was no trial. */
@@ -136,6 +139,7 @@ begin_trial(void)
 	sigset_t all;
 	sigset_t before;
 
+	ereport(DEBUG1, (errmsg_internal("beginning a trial start")));
 	begun_ns = pgraft_boottime();
 	due_ns = begun_ns + INTERVAL_NS;
 	process = -1;
@@ -180,6 +184,22 @@ end_trial(void)
 	return true;
 }
 
+/* Whether this server has just lost its primary, or has just begun to work with a new one. */
+static bool
+is_in_outage(int64 now)
+{
+	static bool worked = false;
+	static int64 until = 0;
+	const PgraftFailover *failover = pgraft_failover();
+	bool works = failover->role == PGRAFT_SERVER_PRIMARY ? PGRAFT_READ(failover->admitted_epoch) == failover->timeline :
+														   failover->receiving != 0;
+
+	if (works != worked)
+		until = now + (works ? RECONNECT_NS : PATIENCE_NS);
+	worked = works;
+	return now < until;
+}
+
 /*
  * Called in each round of the worker.  "restarting" is true while the server shall restart.
  * Returns true if there is a new result.
@@ -188,6 +208,7 @@ bool
 pgraft_start_check_round(bool restarting)
 {
 	int64 now = pgraft_boottime();
+	bool postponed = is_in_outage(now);
 
 	if (!restarting || restart_ns == 0)
 		restart_ns = restarting ? now : 0;
@@ -196,7 +217,7 @@ pgraft_start_check_round(bool restarting)
 		due_ns = now + INTERVAL_NS;
 	if (process != 0)
 		return end_trial();
-	if (now >= due_ns || result_ns < restart_ns)
+	if ((now >= due_ns && !postponed) || result_ns < restart_ns)
 		begin_trial();
 	return false;
 }

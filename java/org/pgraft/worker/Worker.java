@@ -7,6 +7,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.List;
+import java.util.TimeZone;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.worker.shmem.SharedLayout;
 import org.pgraft.worker.shmem.SharedMemory;
@@ -29,6 +30,7 @@ public final class Worker {
      * @param settings {@code name=value} in UTF-8, as written by {@code native/worker/engine_settings.c}
      */
     public static void boot(ByteBuffer shared, byte[][] settings) throws IOException {
+        TimeZone.setDefault(new UtcTimeZone());
         deleteLibraries(Path.of(System.getProperty("java.io.tmpdir")));
         final SharedLayout layout = SharedLayout.of(shared);
         host = new EngineHost(new SharedMemory(shared), layout, new NativeCalls());

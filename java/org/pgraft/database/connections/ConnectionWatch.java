@@ -32,6 +32,9 @@ public final class ConnectionWatch implements AutoCloseable {
     /** How often the leader is asked for the servers while their states do not change. */
     private static final long ASK_NANOS = TimeUnit.SECONDS.toNanos(10);
 
+    /** How long clients get all CPU time after an outage, to connect again. */
+    private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private static final long CLOSE_MILLIS = 500;
 
     private final int self;
@@ -53,6 +56,7 @@ public final class ConnectionWatch implements AutoCloseable {
     private CompletableFuture<List<OtherMember>> others = CompletableFuture.completedFuture(List.of());
     private Map<Integer, LeaderView.LastingState> states = Map.of();
     private long dueNanos;
+    private long pausedUntilNanos = Long.MIN_VALUE;
 
     /** @param servers asks the leader for the status of all servers */
     public ConnectionWatch(
@@ -68,13 +72,18 @@ public final class ConnectionWatch implements AutoCloseable {
         changed = requestRound;
     }
 
+    /** Starts no test for a moment, because clients wait for a new primary, or soon will. The results remain. */
+    public void pause(long nowNanos) {
+        pausedUntilNanos = nowNanos + PAUSE_NANOS;
+    }
+
     /** @param settled false during a change of the primary or a cutover, which need all CPU time */
     public void round(LeaderView seen, boolean settled, long nowNanos) {
         if (!settled) {
             others = CompletableFuture.completedFuture(List.of());
             states = Map.of();
         }
-        if (!others.isDone()) {
+        if (!others.isDone() || (settled && nowNanos < pausedUntilNanos)) {
             return;
         }
         connections.round(others.join(), nowNanos);

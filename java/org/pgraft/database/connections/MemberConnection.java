@@ -7,6 +7,8 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.connections.ConnectionProbe.Result;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The regular tests of the connections to one member. A failure counts only if the next test fails, too: the member may
@@ -15,6 +17,7 @@ import org.pgraft.database.connections.ConnectionProbe.Result;
  * <p>One thread calls the methods. They do not block.
  */
 final class MemberConnection {
+    private static final Logger LOG = LoggerFactory.getLogger(MemberConnection.class);
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
     private static final long INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -74,6 +77,7 @@ final class MemberConnection {
         if (logIn) {
             loginDueNanos = nowNanos + LOGIN_INTERVAL_NANOS;
         }
+        LOG.debug("testing the connections to {}", member.name());
         tested = member;
         startedNanos = nowNanos;
         running = new FutureTask<>(() -> probe.test(member, logIn));

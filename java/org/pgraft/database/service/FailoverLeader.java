@@ -16,7 +16,6 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
@@ -77,7 +76,7 @@ final class FailoverLeader {
     private final long reportNanos;
 
     private final Runnable requestRound;
-    private final Map<Integer, Progress> progress = new ConcurrentHashMap<>();
+    private final Map<Integer, List<Object>> progress = new ConcurrentHashMap<>();
     private final Map<Integer, Received> reports = new ConcurrentHashMap<>();
     private final RestartTurns restarts = new RestartTurns();
     private final ElectionTimes elections = new ElectionTimes();
@@ -169,19 +168,19 @@ final class FailoverLeader {
         flushed = flushed.with(known);
     }
 
-    /** The part of a report that needs a round at once, mostly because an election waits for it. */
-    private record Progress(
-            Role role, long timeline, long promised, boolean ready, boolean promotable, long ended, ServerState state) {
-        static Progress of(ServerReport server) {
-            return new Progress(
-                    server.role(),
-                    server.end().epoch(),
-                    server.promised(),
-                    server.ready(),
-                    server.promotable(),
-                    server.upstream().ended(),
-                    server.condition().state());
-        }
+    /**
+     * The part of a report that needs a round at once, mostly because an election waits for it. It is not a record,
+     * because Java would generate the code for its comparison during the first election.
+     */
+    private static List<Object> progressOf(ServerReport server) {
+        return List.of(
+                server.role(),
+                server.end().epoch(),
+                server.promised(),
+                server.ready(),
+                server.promotable(),
+                server.upstream().ended(),
+                server.condition().state());
     }
 
     /**
@@ -196,7 +195,7 @@ final class FailoverLeader {
         final ServerReport report = message.server();
         archived(message.archivedTimeline());
         flushed(message.flushed());
-        final Progress now = Progress.of(report);
+        final List<Object> now = progressOf(report);
         if (!now.equals(progress.put(report.node(), now))) {
             requestRound.run();
         }

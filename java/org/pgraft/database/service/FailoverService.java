@@ -127,6 +127,9 @@ public final class FailoverService {
     private volatile LeaderView view = LeaderView.NONE;
     private volatile Observed observed;
 
+    /** Whether the last round has begun with the leader lease. */
+    private volatile boolean leads;
+
     /**
      * What does not change while the engine runs.
      *
@@ -220,7 +223,7 @@ public final class FailoverService {
     public void begin(ScheduledExecutorService thread) {
         if (settings.enabled()) {
             server.onChange(rounds::request, rounds::serverChanged);
-            lease.onExtension(this::renewOwnLease);
+            lease.onExtension(this::leaseExtended);
         }
         rounds.begin(thread);
     }
@@ -247,9 +250,12 @@ public final class FailoverService {
         return group.stored().orElse(VersionedRecord.NONE);
     }
 
-    /** Called when the leader lease was extended. After a change of the state, the next round renews the lease. */
-    private void renewOwnLease() {
+    /** Called when the leader lease was extended. After a change of the state, the next round renews the primary lease. */
+    private void leaseExtended() {
         final long now = clock.nanos();
+        if (!leads) {
+            rounds.request();
+        }
         final FailoverState current = state;
         if (stored().version() == current.version()) {
             final long granted = leader.renewOwn(self.node(), current, lease.remainingNanos(now));
@@ -267,6 +273,7 @@ public final class FailoverService {
         }
         try {
             final long now = clock.nanos();
+            leads = lease.isHeld();
             final Fault fault = probe.check(server.probe(), rounds.plannedMillis(), now);
             if (probe.isLate()
                     || now - group.heardNanos(now) > Pace.LATE_NANOS
@@ -281,8 +288,8 @@ public final class FailoverService {
                     .map(found -> found.withFault(fault).withStall(replay.check(found, server.replayStall(), now)));
             if (own.isPresent()) {
                 round(own.get());
-                final boolean leads = lease.isHeld() && !server.isStopping();
-                return Pace.slowest(own.get(), control.desired(), state, view, leads, isLedElsewhere(), now);
+                final boolean stays = lease.isHeld() && !server.isStopping();
+                return Pace.slowest(own.get(), control.desired(), state, view, stays, isLedElsewhere(), now);
             }
             reportWithoutServer();
         } catch (PgraftException | RuntimeException e) {
@@ -297,6 +304,9 @@ public final class FailoverService {
         final LeaderView seen = view;
         final boolean open = server.isReadable() && !server.maintenance().isClosed(clock.nanos());
         reportChange(seen);
+        if (expectsOutage(own, seen)) {
+            connections.pause(clock.nanos());
+        }
         freshness.see(own, state, seen, clock.nanos() - explainer.silenceNanos());
         // Until this node has caught up, its store has the state from before its start. A primary has its lease.
         final boolean current = reported != null || own.role() == ServerReport.Role.PRIMARY;
@@ -337,6 +347,12 @@ public final class FailoverService {
         }
         // Last, because the primary lease does not depend on it.
         reporter.obstacles(explainer.explain(described, seen), clock.nanos());
+    }
+
+    /** The end of the WAL stream is the first sign of a failed primary. */
+    private boolean expectsOutage(ServerReport own, LeaderView seen) {
+        final boolean received = observed != null && observed.server().upstream().receiving();
+        return !seen.served() || state.orders().successor() != 0 || (received && !own.upstream().receiving());
     }
 
     /** Only a standby that can take over needs the blocks of the primary. Loading them must not delay replay. */

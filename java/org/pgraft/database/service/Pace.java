@@ -49,22 +49,32 @@ enum Pace {
         if (awaitsFiles(own, state)) {
             return STEADY;
         }
-        if (!seen.served()
-                || state.lossMax() != FailoverSettings.NO_LOSS
+        if (state.lossMax() != FailoverSettings.NO_LOSS
                 || !state.orders().sites().target().isEmpty()) {
             return FAST;
+        }
+        final Pace changing = leads || !onlyWaits(own, desired, state) ? FAST : STEADY;
+        if (!seen.served()) {
+            return changing;
         }
         if (own.leads(state.epoch())) {
             return leads && desired.action() == Desired.Action.NONE ? ofPrimary(own, state, nowNanos) : FAST;
         }
         if (!ledElsewhere) {
-            return FAST;
+            return changing;
         }
         if (own.member().isWitness()) {
             // It receives no WAL, so only the leader's answers show that clients write again.
             return STEADY;
         }
-        return desired.action() == Desired.Action.FOLLOW && own.upstream().receiving() ? IDLE : FAST;
+        return desired.action() == Desired.Action.FOLLOW && own.upstream().receiving() ? IDLE : changing;
+    }
+
+    /** Whether this standby only reacts to the leader. Its rounds would take CPU time from the election. */
+    private static boolean onlyWaits(ServerReport own, Desired desired, FailoverState state) {
+        return own.role() == ServerReport.Role.STANDBY
+                && state.primary() != own.node()
+                && (desired.action() == Desired.Action.NONE || desired.action() == Desired.Action.FOLLOW);
     }
 
     /** In the pause of a cutover, frequent rounds would only take CPU time from the work for which clients wait. */

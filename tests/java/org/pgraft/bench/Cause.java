@@ -12,6 +12,7 @@ import org.pgraft.harness.TestNode;
 /** The reason for an outage, or a false alarm. */
 enum Cause {
     KILL("node killed", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
+    FIRST_KILL("node killed, first failover after 3 minutes of rest", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
     LOWEST_TTL(
             "node killed, Patroni with its lowest ttl",
             Row.NO_LIMIT,
@@ -88,7 +89,7 @@ enum Cause {
 
     /** Whether the old primary is always a standby after the repair. */
     boolean replacesPrimary() {
-        return isCompared() || this == LOWEST_TTL || this == LOADED_KILL || this == ENGINE_CRASH;
+        return isCompared() || this == FIRST_KILL || this == LOWEST_TTL || this == LOADED_KILL || this == ENGINE_CRASH;
     }
 
     /** The causes with the given names; all if there are no names. */

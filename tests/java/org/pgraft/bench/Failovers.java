@@ -31,6 +31,11 @@ final class Failovers {
     static final int RUNS = 50;
     private static final int ISOLATIONS = 10;
 
+    /** Each needs a new cluster, and its rest. */
+    private static final int FIRST_KILLS = 5;
+
+    private static final int REST_MINUTES = 3;
+
     /** Several clients that reconnect at different times find the new primary within about 20 ms on average. */
     static final int CLIENTS = 4;
 
@@ -66,7 +71,7 @@ final class Failovers {
     Failovers(FailoverBench bench, Cause cause) {
         this.bench = bench;
         this.cause = cause;
-        this.runs = bench.options().outages().orElse(RUNS);
+        this.runs = bench.options().outages().orElse(cause == Cause.FIRST_KILL ? FIRST_KILLS : RUNS);
     }
 
     /**
@@ -85,6 +90,16 @@ final class Failovers {
             return;
         }
         List<Outage> outages = new ArrayList<>();
+        if (cause == Cause.FIRST_KILL) {
+            while (outages.size() < runs) {
+                bench.measure(LOG, cluster -> {
+                    TimeUnit.MINUTES.sleep(REST_MINUTES);
+                    outages.addAll(measure(List.of(cluster), 1));
+                });
+            }
+            save(outages);
+            return;
+        }
         bench.measure(LOG, cluster -> {
             if (cause == Cause.ISOLATION) {
                 Optional<String> isolation = cluster.cluster().isolationObstacle();
@@ -96,7 +111,7 @@ final class Failovers {
             } else if (cause == Cause.LOADED_KILL) {
                 FullLoad.createTables(cluster);
             }
-            outages.addAll(measure(List.of(cluster)));
+            outages.addAll(measure(List.of(cluster), runs));
         });
         if (outages.isEmpty()) {
             return;
@@ -122,7 +137,7 @@ final class Failovers {
                 cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS,
                 cause == Cause.LOWEST_TTL ? PatroniCluster.Timeouts.LOWEST : PatroniCluster.Timeouts.DEFAULT,
                 LOG,
-                clusters -> savePatroni(clusters.get(0).versions(), gaps(measure(clusters))));
+                clusters -> savePatroni(clusters.get(0).versions(), gaps(measure(clusters, runs))));
     }
 
     private void savePatroni(String versions, List<Double> gaps) throws IOException {
@@ -150,11 +165,11 @@ final class Failovers {
     }
 
     /** Measures equal clusters at the same time, until they have had enough outages together. */
-    private List<Outage> measure(List<? extends FailoverCluster> clusters) throws Exception {
+    private List<Outage> measure(List<? extends FailoverCluster> clusters, int count) throws Exception {
         AtomicInteger started = new AtomicInteger();
         List<List<Outage>> results = TestCluster.inParallel(clusters, cluster -> {
             List<Outage> result = new ArrayList<>();
-            for (int run = started.incrementAndGet(); run <= runs; run = started.incrementAndGet()) {
+            for (int run = started.incrementAndGet(); run <= count; run = started.incrementAndGet()) {
                 Outage outage = outage(cluster);
                 result.add(outage);
                 System.out.printf(

@@ -20,8 +20,13 @@ public final class MergedLog {
 
     /** Returns the lines between two times, in chronological order, with the name of the node after the time. */
     public static List<String> between(TestCluster cluster, Instant from, Instant to) {
+        return between(cluster.nodes(), from, to);
+    }
+
+    /** The same for some nodes. */
+    public static List<String> between(List<TestNode> nodes, Instant from, Instant to) {
         List<String> found = new ArrayList<>();
-        for (TestNode node : cluster.nodes()) {
+        for (TestNode node : nodes) {
             found.addAll(lines(node.name(), node.log(), TIME.format(from), TIME.format(to)));
         }
         found.sort(Comparator.comparing(line -> line.substring(0, TIME_LENGTH)));

@@ -61,13 +61,16 @@ final class PaceTest {
 
     @Test
     void when_a_standby_follows_a_primary_that_serves_clients_then_it_may_be_idle() {
-        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, true), "there is no leader");
+        assertEquals(Pace.STEADY, ofStandby(Action.FOLLOW, true), "there is no leader");
         ledElsewhere = true;
         assertEquals(Pace.IDLE, ofStandby(Action.FOLLOW, true));
         assertEquals(Pace.FAST, ofStandby(Action.COPY, true), "the server is not a standby yet");
-        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, false), "the primary is silent");
+        assertEquals(Pace.STEADY, ofStandby(Action.FOLLOW, false), "the primary is silent");
         served = false;
-        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, true), "the primary does not serve clients");
+        assertEquals(Pace.STEADY, ofStandby(Action.FOLLOW, true), "the primary does not serve clients");
+        assertEquals(Pace.FAST, ofStandby(Action.PROMOTE, false), "its reports renew its lease");
+        leads = true;
+        assertEquals(Pace.FAST, ofStandby(Action.FOLLOW, false), "this node elects the next primary");
     }
 
     @Test
