@@ -146,6 +146,17 @@ typedef enum PgraftReplayStall
 	PGRAFT_STALL_HANGS = 2
 } PgraftReplayStall;
 
+/* What hand_over.c waits for. */
+typedef enum PgraftHandOverWait
+{
+	PGRAFT_WAIT_FOR_NONE = 0,
+	PGRAFT_WAIT_FOR_TRIAL = 1,
+	PGRAFT_WAIT_FOR_CHECKPOINT = 2,
+	PGRAFT_WAIT_FOR_POOLERS = 3,
+	PGRAFT_WAIT_FOR_COMMITS = 4,
+	PGRAFT_WAIT_FOR_POSTPONED = 5
+} PgraftHandOverWait;
+
 /* What probe.c does now. */
 typedef enum PgraftProbeStep
 {
@@ -262,6 +273,7 @@ typedef struct PgraftFailover
 	int64 delayed;			/* receives nothing until its delay has passed */
 	int64 guarded;			/* the server does not start without pgraft */
 	int64 drained;			/* primary: the poolers have paused for a handover */
+	int64 hand_over_wait;	/* primary: a PgraftHandOverWait */
 	int64 standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 

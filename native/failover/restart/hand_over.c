@@ -101,6 +101,7 @@ reopen(void)
 	pgraft_failover()->closing = 0;
 	pgraft_failover()->quick_shutdown = 0;
 	pgraft_failover()->drained = 0;
+	pgraft_failover()->hand_over_wait = PGRAFT_WAIT_FOR_NONE;
 	pgraft_poolers_resume();
 }
 
@@ -244,12 +245,8 @@ pgraft_hand_over_is_done(void)
 	return step == RESTART;
 }
 
-/*
- * Takes the next step.  Called in each round while another server shall take over.
- * Without may_close, it stops when the poolers have paused.
- */
-void
-pgraft_hand_over(bool may_close)
+static void
+take_step(bool may_close)
 {
 	PgraftFailover *failover = pgraft_failover();
 	bool expired = pgraft_boottime() > step_ends;
@@ -357,6 +354,39 @@ pgraft_hand_over(bool may_close)
 				postpone("The postmaster does not respond.");
 			break;
 	}
+}
+
+static PgraftHandOverWait
+current_wait(void)
+{
+	switch (step)
+	{
+		case POSTPONED:
+			return PGRAFT_WAIT_FOR_POSTPONED;
+		case CHECKPOINT:
+			if (pgraft_start_check_is_pending())
+				return PGRAFT_WAIT_FOR_TRIAL;
+			return pgraft_failover()->quick_shutdown == 0 ? PGRAFT_WAIT_FOR_CHECKPOINT : PGRAFT_WAIT_FOR_NONE;
+		case RESUMED:
+		case POOLERS:
+			return PGRAFT_WAIT_FOR_POOLERS;
+		case COMMITS:
+		case ANSWERS:
+			return PGRAFT_WAIT_FOR_COMMITS;
+		default:
+			return PGRAFT_WAIT_FOR_NONE;
+	}
+}
+
+/*
+ * Takes the next step.  Called in each round while another server shall take over.
+ * Without may_close, it stops when the poolers have paused.
+ */
+void
+pgraft_hand_over(bool may_close)
+{
+	take_step(may_close);
+	pgraft_failover()->hand_over_wait = current_wait();
 }
 
 /* Continues as the primary, unless the restart has begun.  restart.c ignores a request that comes too late. */

@@ -8,6 +8,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.condition.Replay.Stall;
@@ -252,6 +253,9 @@ public interface PostgresServer {
 
     /** Whether the poolers have paused after {@link Action#DRAIN}, or their time for it has passed. */
     boolean isDrained();
+
+    /** What the server waits for after {@link Action#DRAIN} or {@link Action#HAND_OVER}. */
+    HandOverWait handOverWait();
 
     /**
      * Sets what to call when the server has changed.

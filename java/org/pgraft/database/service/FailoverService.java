@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
@@ -180,8 +181,7 @@ public final class FailoverService {
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
-                node -> !server.isStopping()
-                        && (isBehind(node) || isAtSilentSite(node) || (isWorkingPrimary() && prewarmer.awaits(node))),
+                this::delayOf,
                 new SuccessorCheck(options.rules(), () -> view, server),
                 server::isDrained,
                 group::transferLeadership,
@@ -335,7 +335,8 @@ public final class FailoverService {
             act(own, seen);
         }
         connections.round(seen, seen.served() && !cutovers.isBusy(), clock.nanos());
-        final Condition condition = explainer.condition(own, control.desired().activity(), state, primary.condition());
+        final Condition condition =
+                control.explain(explainer.condition(own, control.desired().activity(), state, primary.condition()));
         final ServerReport described = own.withCondition(
                 explainer.withWarnings(cutovers.explain(restarts.explain(condition, self.node(), state)), own));
         report(withColumns(described).with(archive.ahead(own, state, seen.served(), clock.nanos())));
@@ -459,6 +460,20 @@ public final class FailoverService {
                 .filter(node -> node != self.node() && view.servers().containsKey(node))
                 .count();
         return responding > members.size() / 2 || responding == members.size() - 1;
+    }
+
+    /** A shutdown cannot wait for a successor. */
+    private HandOverWait delayOf(int node) {
+        if (server.isStopping()) {
+            return HandOverWait.NONE;
+        }
+        if (isAtSilentSite(node)) {
+            return HandOverWait.SITE;
+        }
+        if (isBehind(node)) {
+            return HandOverWait.REPLAY;
+        }
+        return isWorkingPrimary() && prewarmer.awaits(node) ? HandOverWait.PREWARM : HandOverWait.NONE;
     }
 
     private boolean isBehind(int node) {

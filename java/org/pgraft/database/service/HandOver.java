@@ -4,8 +4,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
-import java.util.function.IntPredicate;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Sites;
@@ -41,7 +42,7 @@ final class HandOver {
     private final boolean afterShutdown;
     private final BooleanSupplier othersSuffice;
     private final BooleanSupplier ledElsewhere;
-    private final IntPredicate isBehind;
+    private final IntFunction<HandOverWait> delay;
     private final SuccessorCheck check;
     private final BooleanSupplier isDrained;
     private final IntConsumer transferLeadership;
@@ -53,13 +54,13 @@ final class HandOver {
     private long transferNanos;
     private int transfers;
     private boolean begun;
+    private HandOverWait waitsFor = HandOverWait.NONE;
 
     /**
      * @param afterShutdown whether another server takes over after a shutdown
      * @param othersSuffice whether the members that respond remain a majority without this node, or all of them respond
      * @param ledElsewhere whether another node is the Raft leader and can act as such
-     * @param isBehind whether the server of a node has too much WAL left to replay or blocks left to load, or is at
-     *     another site that does not respond
+     * @param delay why the server of a node cannot take over yet
      * @param isDrained whether the poolers have paused
      * @param transferLeadership transfers the Raft leadership to a node
      */
@@ -67,7 +68,7 @@ final class HandOver {
             boolean afterShutdown,
             BooleanSupplier othersSuffice,
             BooleanSupplier ledElsewhere,
-            IntPredicate isBehind,
+            IntFunction<HandOverWait> delay,
             SuccessorCheck check,
             BooleanSupplier isDrained,
             IntConsumer transferLeadership,
@@ -75,7 +76,7 @@ final class HandOver {
         this.afterShutdown = afterShutdown;
         this.othersSuffice = othersSuffice;
         this.ledElsewhere = ledElsewhere;
-        this.isBehind = isBehind;
+        this.delay = delay;
         this.check = check;
         this.isDrained = isDrained;
         this.transferLeadership = transferLeadership;
@@ -95,6 +96,11 @@ final class HandOver {
                 : Set.of(state.orders().successor());
     }
 
+    /** What the last decision waits for. */
+    HandOverWait waitsFor() {
+        return waitsFor;
+    }
+
     /** What the primary does after the order of a switchover. */
     Action forSwitchover(FailoverState state) {
         final int wanted = state.orders().successor();
@@ -104,7 +110,8 @@ final class HandOver {
         if (ledElsewhere.getAsBoolean()) {
             return Action.HAND_OVER;
         }
-        if (isBehind.test(wanted)) {
+        waitsFor = delay.apply(wanted);
+        if (waitsFor != HandOverWait.NONE) {
             // It has failed during the transfer.
             begun = false;
             return Action.NONE;
@@ -119,6 +126,7 @@ final class HandOver {
             // The last transfer may have failed because of the successor.
             transfer(ANY_MEMBER, now);
         }
+        waitsFor = HandOverWait.LEADER;
         // The clients of poolers wait only for the first transfer.
         return transfers == 1 && changesSite(state, wanted) ? Action.DRAIN : Action.NONE;
     }
@@ -135,7 +143,8 @@ final class HandOver {
         final Set<Integer> first = state.orders().cutover().roles().first();
         final int best = responding.stream()
                 .filter(node -> !state.isPassive(node))
-                .filter(node -> node != state.primary() && !first.contains(node) && !isBehind.test(node))
+                .filter(node -> node != state.primary() && !first.contains(node))
+                .filter(node -> delay.apply(node) == HandOverWait.NONE)
                 .min(Integer::compare)
                 .orElse(ANY_MEMBER);
         return (begun && epoch == state.epoch()) || mayBegin(state, best, successors(state), 0);
@@ -165,17 +174,19 @@ final class HandOver {
     void cancel() {
         epoch = 0;
         begun = false;
+        waitsFor = HandOverWait.NONE;
     }
 
     /** @param wanted the member that shall lead the Raft group */
     private boolean mayBegin(FailoverState state, int wanted, Set<Integer> needed, long patienceNanos) {
         // A new leader does not know the other members at first. That must not interrupt the handover.
         final boolean continues = begun && epoch == state.epoch() && successor == wanted && !check.hasFaulty(needed);
-        begun = continues || isReady(state, wanted, needed, patienceNanos);
+        waitsFor = continues ? HandOverWait.NONE : prepare(state, wanted, needed, patienceNanos);
+        begun = waitsFor == HandOverWait.NONE;
         return begun;
     }
 
-    private boolean isReady(FailoverState state, int wanted, Set<Integer> needed, long patienceNanos) {
+    private HandOverWait prepare(FailoverState state, int wanted, Set<Integer> needed, long patienceNanos) {
         final long now = clock.nanos();
         if (epoch != state.epoch() || successor != wanted) {
             epoch = state.epoch();
@@ -184,24 +195,27 @@ final class HandOver {
             transfers = 0;
             check.forget();
         }
-        if ((wanted != ANY_MEMBER && isBehind.test(wanted)) || check.hasFaulty(needed)) {
+        final HandOverWait unfit = check.hasFaulty(needed)
+                ? HandOverWait.SUCCESSOR_FAULT
+                : wanted == ANY_MEMBER ? HandOverWait.NONE : delay.apply(wanted);
+        if (unfit != HandOverWait.NONE) {
             requestedNanos = now;
             check.forget();
-            return false;
+            return unfit;
         }
         // Otherwise no server can take over before another member, or this one, has returned.
         if (!(othersSuffice.getAsBoolean() && othersCount(state)) && now - requestedNanos < patienceNanos) {
-            return false;
+            return HandOverWait.MEMBERS;
         }
         if (!check.haveReplayed(needed)) {
-            return false;
+            return HandOverWait.REPLAY;
         }
         if (ledElsewhere.getAsBoolean() || (transfers == 0 && changesSite(state, wanted))) {
-            return true;
+            return HandOverWait.NONE;
         }
         if (transfers == 0) {
             transfer(wanted, now);
         }
-        return now - transferNanos > TRANSFER_NANOS;
+        return now - transferNanos > TRANSFER_NANOS ? HandOverWait.NONE : HandOverWait.LEADER;
     }
 }

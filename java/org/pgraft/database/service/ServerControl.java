@@ -6,6 +6,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.pgraft.database.condition.Activity;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.Rebuild;
@@ -94,6 +96,14 @@ final class ServerControl {
     /** The last decision. */
     Desired desired() {
         return desired;
+    }
+
+    /** Adds what a handover waits for. */
+    Condition explain(Condition condition) {
+        if (!condition.equals(Activity.HANDING_OVER.condition())) {
+            return condition;
+        }
+        return (handOver.waitsFor() == HandOverWait.NONE ? server.handOverWait() : handOver.waitsFor()).condition();
     }
 
     /** Whether the server is prepared for a restart, and asks the leader for its turn. */

@@ -56,7 +56,13 @@ public final class SwitchoverCommand implements Action {
         if (site != null && name != null) {
             throw ToolException.usage("specify either a server or a site", "Switch to the site first.");
         }
-        final Optional<String> unchecked = checkDatabases();
+        out.transientLine("checking the locales and libraries of the standbys");
+        final Optional<String> unchecked;
+        try {
+            unchecked = checkDatabases();
+        } finally {
+            out.transientLine("");
+        }
         out.field("databases_checked", unchecked.isEmpty());
         unchecked.ifPresent(reason -> out.say("warning: it is unknown whether the standbys have all locales and"
                 + " libraries, so their last result counts: " + reason));

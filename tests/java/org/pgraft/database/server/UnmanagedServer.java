@@ -3,6 +3,7 @@ package org.pgraft.database.server;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.rules.CommitQuorum;
@@ -131,6 +132,11 @@ public class UnmanagedServer implements PostgresServer {
     @Override
     public boolean isStopDelayed() {
         return false;
+    }
+
+    @Override
+    public HandOverWait handOverWait() {
+        return HandOverWait.NONE;
     }
 
     @Override

@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.CommitQuorum;
@@ -58,7 +59,7 @@ final class HandOverTest {
                 afterShutdown,
                 () -> othersSuffice,
                 () -> ledElsewhere,
-                node -> node == behind,
+                node -> node == behind ? HandOverWait.PREWARM : HandOverWait.NONE,
                 new SuccessorCheck(new Rules(), this::view, server),
                 () -> drained,
                 transfers::add,
@@ -96,6 +97,31 @@ final class HandOverTest {
         assertEquals(List.of(3), transfers);
         ledElsewhere = true;
         assertEquals(Action.HAND_OVER, handOver.forSwitchover(ordered));
+    }
+
+    @Test
+    void when_a_switchover_waits_then_it_names_the_present_cause() {
+        final HandOver handOver = handOver(true);
+        final FailoverState ordered = state(ALL, Orders.NONE.withSuccessor(3, false));
+        faulty = true;
+        behind = 3;
+        othersSuffice = false;
+        replayed = WRITTEN;
+        final List<Runnable> changes = List.of(
+                () -> {},
+                () -> faulty = false,
+                () -> behind = 0,
+                () -> othersSuffice = true,
+                () -> replayed++,
+                () -> now += TimeUnit.SECONDS.toNanos(3),
+                () -> ledElsewhere = true);
+        final List<String> causes = new ArrayList<>();
+        for (Runnable change : changes) {
+            change.run();
+            handOver.forSwitchover(ordered);
+            causes.add(handOver.waitsFor().name());
+        }
+        assertEquals(List.of("SUCCESSOR_FAULT", "PREWARM", "MEMBERS", "REPLAY", "LEADER", "LEADER", "NONE"), causes);
     }
 
     @Test

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;
@@ -338,6 +339,7 @@ final class CommitTest extends CommitFixture {
         String message = "postponing the switchover";
         long postponed = old.logged(message);
         PausedProcess checkpointer = PausedProcess.switchover(old);
+        awaitDetail(old, HandOverWait.CHECKPOINT);
         List<Long> receivers = receivers();
         signalReceivers(receivers, "STOP");
         CompletableFuture<String> commit =
@@ -345,9 +347,17 @@ final class CommitTest extends CommitFixture {
         awaitWaitingCommits(1);
         checkpointer.resume();
         Await.until("the log explains it", () -> old.logged(message) > postponed);
+        awaitDetail(old, HandOverWait.POSTPONED);
         signalReceivers(receivers, "CONT");
         assertEquals(COMMITTED, commit.get());
         primary = Await.value("another server is the primary", cluster::primary, found -> !found.equals(old));
+    }
+
+    private static void awaitDetail(TestNode node, HandOverWait wait) throws InterruptedException {
+        Await.value(
+                "the status shows what the switchover waits for",
+                () -> node.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", node.name()),
+                wait.condition().obstacle().cause()::equals);
     }
 
     @Test
