@@ -3,14 +3,14 @@
  *	  Checkpoints that leave the disk usable for clients.
  *
  * A fast checkpoint puts all dirty buffers into the queue of the disk, and commits wait behind
- * them.  A spread one takes minutes even on an idle disk.  So when pgraft needs a checkpoint, it
- * first writes the buffers itself: a few at a time, and the next ones when the disk has taken
- * them.  The disk sets the pace, and its queue stays short.  Each further pass writes what
- * sessions have dirtied meanwhile.  The fast checkpoint then has little to do.
+ * them.  A spread one takes minutes even on an idle disk.  So before the command CHECKPOINT, and
+ * before its own checkpoints, pgraft writes the buffers itself: a few at a time, and the next ones
+ * when the disk has taken them.  The disk sets the pace, and its queue stays short.  Each further
+ * pass writes what sessions have dirtied meanwhile.  The fast checkpoint then has little to do.
  *
  * Durability does not depend on this.  The checkpoint still flushes all files.
  *
- * Threads: a session of a member, or a background worker.  Locks: that of one buffer at a time,
+ * Threads: a session, or a background worker.  Locks: that of one buffer at a time,
  * as in the background writer.  None is held during the wait for the disk.
  */
 #include "prelude.h"
@@ -19,12 +19,15 @@
 
 #include "access/xact.h"
 #include "access/xlog.h"
+#include "catalog/pg_authid.h"
 #include "common/relpath.h"
 #include "postmaster/bgwriter.h"
+#include "replication/walreceiver.h"
 #include "storage/buf_internals.h"
 #include "storage/bufmgr.h"
 #include "storage/fd.h"
 #include "tcop/tcopprot.h"
+#include "utils/acl.h"
 #include "utils/memutils.h"
 #include "utils/wait_event.h"
 
@@ -228,9 +231,16 @@ write_passes(int64 limit_ns)
 
 /* Called in a session before its CHECKPOINT.  Blocks; can be canceled. */
 void
-pgraft_checkpoint_prepare(void)
+pgraft_checkpoint_prepare(const CheckPointStmt *statement)
 {
-	write_passes(SESSION_LIMIT_NS);
+#if PG_VERSION_NUM >= 190000
+	/* With options, the user has chosen the speed. */
+	if (statement->options != NIL)
+		return;
+#endif
+	/* Without a primary, as in the pause of an upgrade, no commit needs the disk. */
+	if (has_privs_of_role(GetUserId(), ROLE_PG_CHECKPOINT) && (!RecoveryInProgress() || WalRcvStreaming()))
+		write_passes(SESSION_LIMIT_NS);
 }
 
 void

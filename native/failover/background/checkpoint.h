@@ -2,8 +2,10 @@
 #ifndef PGRAFT_CHECKPOINT_H
 #define PGRAFT_CHECKPOINT_H
 
+#include "nodes/parsenodes.h"
+
 extern bool pgraft_checkpoint_is_large(void);
-extern void pgraft_checkpoint_prepare(void);
+extern void pgraft_checkpoint_prepare(const CheckPointStmt *statement);
 extern void pgraft_checkpoint_request(void);
 extern void pgraft_checkpoint_round(void);
 

@@ -37,7 +37,6 @@
 #include "commands/extension.h"
 #include "executor/executor.h"
 #include "libpq/auth.h"
-#include "replication/walreceiver.h"
 #include "replication/walsender.h"
 #include "storage/procarray.h"
 #include "tcop/tcopprot.h"
@@ -363,10 +362,8 @@ process_utility(PlannedStmt *statement, const char *text, bool read_only_tree, P
 		if (is_fenced(statement->utilityStmt))
 			pgraft_fence_pass();
 	}
-	/* Without a primary, as in the pause of an upgrade, no commit needs the disk. */
-	if (IsA(statement->utilityStmt, CheckPointStmt) && MyProcPort != NULL && is_member(MyProcPort) &&
-		has_privs_of_role(GetUserId(), ROLE_PG_CHECKPOINT) && (!RecoveryInProgress() || WalRcvStreaming()))
-		pgraft_checkpoint_prepare();
+	if (IsA(statement->utilityStmt, CheckPointStmt) && MyProcPort != NULL)
+		pgraft_checkpoint_prepare((const CheckPointStmt *) statement->utilityStmt);
 	if (IsA(statement->utilityStmt, AlterSystemStmt))
 	{
 		const AlterSystemStmt *change = (const AlterSystemStmt *) statement->utilityStmt;

@@ -18,7 +18,6 @@ import org.pgraft.database.condition.Activity;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.FailoverCluster;
-import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
@@ -90,7 +89,8 @@ final class CloudDiskTest extends ClusterTest {
             operator.run("SET pgraft.command_timeout = '2min'");
             TableLoad load = TableLoad.during(cluster, 2, 100, PATIENT, running -> {
                 running.awaitMore(2);
-                FutureTask<?> checkpoint = new FutureTask<>(() -> primary.rows("CHECKPOINT"));
+                // Unlike the command CHECKPOINT, this writes at full speed.
+                FutureTask<?> checkpoint = new FutureTask<>(() -> primary.rows("SELECT pg_backup_start('b', true)"));
                 new Thread(checkpoint).start();
                 while (!checkpoint.isDone()) {
                     // The Raft log waits in the same queue.
@@ -192,40 +192,8 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
-    void when_a_member_requests_a_checkpoint_then_commits_wait_much_less_than_for_that_of_an_operator()
-            throws Exception {
-        CloudDisk disk = limitDisk();
-        try {
-            double member = longestWaitDuringCheckpoint("pgraft copy");
-            dirtyEverySecondPage();
-            double operator = longestWaitDuringCheckpoint("psql");
-
-            System.out.printf("longest wait: %.2f s for a member, %.2f s for an operator%n", member, operator);
-            assertTrue(member < operator / 2);
-        } finally {
-            disk.remove();
-        }
-    }
-
-    private double longestWaitDuringCheckpoint(String application) throws Exception {
-        NodeHost host = primary.host();
-        String connection = "postgresql://postgres@" + host.clientAddress();
-        primary.rows("DROP TABLE IF EXISTS load");
-        return TableLoad.during(cluster, 2, 100, PATIENT, running -> {
-                    running.awaitMore(2);
-                    running.resetGap();
-                    host.run(
-                                    "env",
-                                    "PGAPPNAME=" + application,
-                                    host.binaries() + "/psql",
-                                    "-Xc",
-                                    "CHECKPOINT",
-                                    connection)
-                            .orFail("CHECKPOINT");
-                    running.awaitMore(2);
-                })
-                .longestWaitSeconds();
+    void when_an_operator_requests_a_checkpoint_then_the_buffers_are_written_while_clients_commit() throws Exception {
+        assertCheckpointLeavesRoom(() -> primary.rows("CHECKPOINT"));
     }
 
     /** Only the checkpointer can fill the queue of the disk. It logs how many buffers were left for it. */
