@@ -32,8 +32,12 @@ final class Pass {
     /** A smaller read counts as one of this size, because disks also limit the number of operations. */
     private static final int READ_BYTES_MIN = 64 << 10;
 
+    /** The last blocks are scattered, and each needs its own read. A switchover does not wait for so few. */
+    private static final int ENOUGH_PERCENT = 95;
+
     private final Path data;
     private final BufferPool pool;
+    private final boolean awaited;
     private final LongSupplier rate;
     private final IntConsumer progress;
     private final Map<String, BitSet> files = new TreeMap<>();
@@ -47,13 +51,15 @@ final class Pass {
 
     /**
      * @param roomBytes how much memory the blocks may take
+     * @param awaited whether a switchover waits for this pass, which then ignores the rate
      * @param rate bytes per second
      * @param progress receives how many percent of the blocks that are known so far are in memory
      */
-    Pass(Path data, BufferPool pool, long roomBytes, LongSupplier rate, IntConsumer progress) {
+    Pass(Path data, BufferPool pool, long roomBytes, boolean awaited, LongSupplier rate, IntConsumer progress) {
         this.data = data;
         this.pool = pool;
         this.room = roomBytes / pool.blockBytes();
+        this.awaited = awaited;
         this.rate = rate;
         this.progress = progress;
     }
@@ -87,7 +93,9 @@ final class Pass {
     private void loadAll() throws IOException, InterruptedException {
         forEachFile(this::count);
         report();
-        forEachFile(this::load);
+        if (!awaited || 100 * (wanted - missing) < ENOUGH_PERCENT * wanted) {
+            forEachFile(this::load);
+        }
         files.clear();
         listBytes = 0;
     }
@@ -127,7 +135,9 @@ final class Pass {
             missing -= near.get(0, count).cardinality();
             room -= count;
             report();
-            LockSupport.parkNanos(dueNanos - System.nanoTime());
+            if (!awaited) {
+                LockSupport.parkNanos(dueNanos - System.nanoTime());
+            }
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }

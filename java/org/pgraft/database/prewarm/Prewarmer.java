@@ -79,6 +79,9 @@ public final class Prewarmer implements AutoCloseable {
     private int source;
     private int successor;
 
+    /** Whether a switchover waits for the last pass that was started. */
+    private boolean passAwaited;
+
     /** The last version that has not named the successor, and when the wait for that server ends. */
     private long versionBeforeOrder;
 
@@ -116,8 +119,9 @@ public final class Prewarmer implements AutoCloseable {
             waitEndNanos = pool.usedBytes() > SMALL_BYTES ? now + SWITCHOVER_NANOS : now;
         }
         lastVersion = version;
+        final boolean awaited = target == self && !isWarm(self);
         if (running) {
-            if (primary != source || rate == 0) {
+            if (primary != source || rate == 0 || (passAwaited ? target != self : awaited)) {
                 thread.interrupt();
             }
             return;
@@ -128,8 +132,8 @@ public final class Prewarmer implements AutoCloseable {
             fingerprint = OptionalInt.empty();
             percent = UNKNOWN;
         }
-        final boolean awaited = target == self && !isWarm(self);
         if (primary != 0 && pool.count() > 0 && (awaited || now >= dueNanos)) {
+            passAwaited = awaited;
             thread = EngineThreads.daemon("pgraft-prewarm", () -> pass(primary, awaited, version, wal));
             thread.start();
         }
@@ -147,7 +151,7 @@ public final class Prewarmer implements AutoCloseable {
     private void pass(int primary, boolean awaited, long version, long wal) {
         try {
             try {
-                load(primary, awaited || mayBeDisplaced(wal), wal);
+                load(primary, awaited, wal);
             } finally {
                 // Also after an error, because a longer wait would not help.
                 if (awaited) {
@@ -175,12 +179,13 @@ public final class Prewarmer implements AutoCloseable {
         return clock.nanos() - checkedNanos > RECHECK_NANOS || wal - checkedWal >= RECHECK_WAL_BYTES;
     }
 
-    private void load(int primary, boolean evenIfUnchanged, long wal) throws IOException, InterruptedException {
+    private void load(int primary, boolean awaited, long wal) throws IOException, InterruptedException {
         final OptionalInt current = OptionalInt.of(
                 members.ask(primary, BuffersRequestProto.getDefaultInstance()).getFingerprint());
-        if (rate > 0 && (evenIfUnchanged || !current.equals(fingerprint))) {
-            new Pass(data, pool, roomBytes(), () -> rate, found -> percent = found).run(members, primary);
-            fingerprint = current;
+        if (rate > 0 && (awaited || mayBeDisplaced(wal) || !current.equals(fingerprint))) {
+            new Pass(data, pool, roomBytes(), awaited, () -> rate, found -> percent = found).run(members, primary);
+            // After a canceled switchover, the next pass loads the rest.
+            fingerprint = awaited ? OptionalInt.empty() : current;
             checkedNanos = clock.nanos();
             checkedWal = wal;
         }

@@ -119,7 +119,11 @@ final class CloudDatabase {
 
     private void switchOver() throws Exception {
         TableLoad load = Writers.during(cluster, running -> {
-            cluster.switchOver(cluster.primary());
+            TestNode old = cluster.primary();
+            long begin = System.nanoTime();
+            cluster.switchOver(old);
+            double seconds = (System.nanoTime() - begin) / 1e9;
+            add("switchover under load: order until the new primary", Row.NO_LIMIT, "s", seconds);
             TimeUnit.SECONDS.sleep(AFTER_SECONDS);
         });
         addOutage(Cause.SWITCHOVER, "longest time without commits, until a minute later", bench.outage(cluster, load));

@@ -7,6 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.sun.jna.Memory;
 import com.sun.jna.Pointer;
 import java.io.IOException;
+import java.io.RandomAccessFile;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -34,11 +36,13 @@ final class PrewarmerTest {
     private final AtomicInteger passes = new AtomicInteger();
     private volatile boolean listFails;
     private long wal;
+    private Path data;
     private Prewarmer primary;
     private Prewarmer standby;
 
     @BeforeEach
-    void start(@TempDir Path data) {
+    void start(@TempDir Path directory) {
+        data = directory;
         fill(16_384);
         primary = new Prewarmer(1, data, pool, null, now::get);
         standby = new Prewarmer(2, data, pool, this::ask, now::get);
@@ -116,6 +120,35 @@ final class PrewarmerTest {
         assertTrue(primary.awaits(2), "another order needs another check");
         now.addAndGet(Prewarmer.SWITCHOVER_NANOS);
         assertFalse(primary.awaits(2));
+    }
+
+    /** At the rate of this test, the regular pass would wait for days after its first read. */
+    @ParameterizedTest
+    @CsvSource({"0, true", "28, true", "31, false"})
+    void when_a_switchover_waits_then_the_target_reads_without_pauses_unless_few_blocks_are_missing(
+            int cachedParts, boolean complete) throws Exception {
+        // Linux can cache a file in parts of this size.
+        final int partBytes = 2 << 20;
+        final Path table = Files.createDirectories(data.resolve("base/5")).resolve("16384");
+        Files.write(table, new byte[cachedParts * partBytes]);
+        try (RandomAccessFile file = new RandomAccessFile(table.toFile(), "rw")) {
+            // The blocks of a hole are not in the cache.
+            file.setLength(32L * partBytes);
+        }
+        standby.setRate(1);
+        Await.until("a regular pass runs", () -> {
+            now.addAndGet(TimeUnit.SECONDS.toNanos(3));
+            standby.round(1, 0, 1, wal);
+            return standby.percent().isPresent();
+        });
+
+        primary.round(0, 2, 5, wal);
+        Await.until("the switchover may begin", () -> {
+            standby.round(1, 2, 5, wal);
+            return !primary.awaits(2);
+        });
+
+        assertEquals(complete, standby.percent().orElseThrow() == 100);
     }
 
     @Test
