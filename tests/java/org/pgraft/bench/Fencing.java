@@ -1,27 +1,38 @@
 package org.pgraft.bench;
 
+import java.sql.DriverManager;
+import java.sql.SQLException;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.pgraft.database.server.SlotName;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.ProcessUsage;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * Measures the cost of fencing. Two clusters with the same settings run at the same time, one with pgraft and one
- * without. pgbench uses them alternately for a few seconds, so changes of the machine's speed affect both. In both
- * clusters, one of the two standbys must confirm each commit.
+ * Measures the cost of fencing as CPU time. Two clusters with the same settings run at the same time, one with pgraft
+ * and one without. Each client changes the cluster after each transaction. So both have the same rate, and even short
+ * changes of the machine's speed affect both. In both clusters, one of the two standbys must confirm each commit.
  */
 final class Fencing {
-    private static final int SCALE = 20;
-    private static final List<Integer> CLIENTS = List.of(1, 16);
-    private static final int PAIRS = 20;
+    private static final int SCALE = 4;
+    private static final int ACCOUNTS_PER_BRANCH = 100_000;
+    private static final int TELLERS_PER_BRANCH = 10;
+    private static final int RUNS = 20;
+    private static final int CORES = Runtime.getRuntime().availableProcessors();
+    private static final double TARGET = 0.99;
     private static final String ALONE = "PostgreSQL alone";
+
+    /** After so many transactions, a session has prepared and planned its statements. */
+    private static final int WARM_UP = 20;
 
     /** Settings that pgraft would change otherwise, and no maintenance during the runs. */
     private static final Map<String, String> SETTINGS = Map.of(
@@ -39,17 +50,17 @@ final class Fencing {
             "1h");
 
     private final FailoverBench bench;
-    private final int pairs;
+    private final int runs;
 
     Fencing(FailoverBench bench) {
         this.bench = bench;
-        this.pairs = Math.max(PairedRatio.PAIRS_MIN, bench.options().repetitions(PAIRS));
+        this.runs = Math.max(PairedRatio.PAIRS_MIN, bench.options().repetitions(RUNS));
     }
 
     /** Describes the runs for the report. */
     String runs() {
-        return "Medians of " + pairs + " pairs of runs of "
-                + Row.figure(bench.options().seconds()) + " s each. The ratios have 95 % confidence intervals.";
+        return "Medians of " + runs + " runs of " + Row.figure(bench.options().seconds())
+                + " s each. The ratios have 95 % confidence intervals.";
     }
 
     void run() throws Exception {
@@ -62,7 +73,10 @@ final class Fencing {
                     primary.rows("SELECT pgraft_failover_pause()");
                     TestNode other = without.primary();
                     removePgraft(without, other);
-                    compare(new Server(with, primary), new Server(without, other));
+                    new PgBench(primary).createTables(SCALE);
+                    new PgBench(other).createTables(SCALE);
+                    compare("read-write", Fencing::readWrite, with, without);
+                    compare("one read", Fencing::read, with, without);
                 }));
     }
 
@@ -92,99 +106,152 @@ final class Fencing {
             String name = SlotName.of(standby.number(), standby.name());
             standby.set(
                     "primary_conninfo",
-                    "host=" + source.address() + " port=" + source.serverPort() + " user=postgres application_name="
-                            + name);
+                    "host=" + source.address() + " port=" + source.serverPort()
+                            + " user=postgres sslmode=require application_name=" + name);
             standby.set("primary_slot_name", name);
         }
     }
 
-    private void compare(Server with, Server without) throws Exception {
-        with.fill();
-        without.fill();
-        ProcessUsage worker = ProcessUsage.ofWorker(with.primary);
-        List<Double> shares = new ArrayList<>();
-        for (int pair = 0; pair < pairs; pair++) {
-            double before = worker.cpuSeconds();
-            final long begin = System.nanoTime();
-            with.prepare();
-            without.prepare();
-            for (int clients : CLIENTS) {
-                (pair % 2 == 0 ? with : without).measure(clients);
-                (pair % 2 == 0 ? without : with).measure(clients);
-                System.out.printf(
-                        "pair %d, %d clients: with pgraft %s, without %s%n",
-                        pair + 1, clients, with.last(clients), without.last(clients));
-            }
-            shares.add(100 * (worker.cpuSeconds() - before) / ((System.nanoTime() - begin) / 1e9));
-        }
-        for (int clients : CLIENTS) {
-            String what = "pgbench, read-write, " + clients + (clients == 1 ? " client" : " clients");
-            bench.add(Row.paired(what, 0.99, with.rates.get(clients), without.rates.get(clients), "/s", ALONE));
-            bench.add(Row.paired(
-                    what + ": CPU time of the sessions per transaction",
-                    1.02,
-                    with.costs.get(clients),
-                    without.costs.get(clients),
-                    "µs",
-                    ALONE));
-        }
-        bench.add(Row.figure("CPU of pgraft's worker on the primary", Sample.median(shares), "% of a core"));
+    @FunctionalInterface
+    private interface Transaction {
+        void run(Session session, int branch) throws SQLException;
     }
 
-    /** The primary of a cluster, and its results by number of clients. */
-    private final class Server {
-        private static final int CHECKS = 40;
-        private static final long CHECK_MILLIS = 25;
+    private static int account(int branch) {
+        return branch * ACCOUNTS_PER_BRANCH - ThreadLocalRandom.current().nextInt(ACCOUNTS_PER_BRANCH);
+    }
 
-        private final FailoverCluster cluster;
+    private static void read(Session session, int branch) throws SQLException {
+        session.rows("SELECT abalance FROM pgbench_accounts WHERE aid = ?", account(branch));
+    }
+
+    /** The default transaction of pgbench. Each client has its own branch, so none waits for a lock. */
+    private static void readWrite(Session session, int branch) throws SQLException {
+        int account = account(branch);
+        int teller = branch * TELLERS_PER_BRANCH;
+        session.connection().setAutoCommit(false);
+        session.rows("UPDATE pgbench_accounts SET abalance = abalance + 1 WHERE aid = ?", account);
+        session.rows("SELECT abalance FROM pgbench_accounts WHERE aid = ?", account);
+        session.rows("UPDATE pgbench_tellers SET tbalance = tbalance + 1 WHERE tid = ?", teller);
+        session.rows("UPDATE pgbench_branches SET bbalance = bbalance + 1 WHERE bid = ?", branch);
+        session.rows("INSERT INTO pgbench_history VALUES (?, ?, ?, 1, now())", teller, branch, account);
+        session.connection().commit();
+    }
+
+    private void compare(String what, Transaction transaction, FailoverCluster ours, FailoverCluster theirs)
+            throws Exception {
+        Server with = new Server(ours);
+        Server without = new Server(theirs);
+        ProcessUsage worker = ProcessUsage.ofWorker(with.primary);
+        List<Double> rates = new ArrayList<>();
+        List<Double> shares = new ArrayList<>();
+        for (int run = 0; run < runs; run++) {
+            List<Server> servers = run % 2 == 0 ? List.of(with, without) : List.of(without, with);
+            for (Server server : servers) {
+                server.connect(transaction);
+            }
+            double workerBefore = worker.cpuSeconds();
+            long begin = System.nanoTime();
+            long done = load(transaction, servers);
+            double seconds = (System.nanoTime() - begin) / 1e9;
+            double workerSeconds = worker.cpuSeconds() - workerBefore;
+            with.finish(done, seconds, workerSeconds);
+            without.finish(done, seconds, 0);
+            rates.add(done / seconds);
+            shares.add(100 * workerSeconds / seconds);
+        }
+        bench.add(Row.paired(
+                what + ": transactions in a second of the sessions' CPU time",
+                TARGET,
+                with.perCpuSecond,
+                without.perCpuSecond,
+                "/s",
+                ALONE));
+        bench.add(Row.paired(
+                what + ": calculated rate of a primary with " + CORES + " cores",
+                TARGET,
+                with.capacities,
+                without.capacities,
+                "/s",
+                ALONE));
+        bench.add(Row.figure(what + ": load of each cluster", Sample.median(rates), "/s"));
+        bench.add(Row.figure(what + ": CPU of the primary's worker", Sample.median(shares), "% of a core"));
+    }
+
+    /** Returns the number of transactions, which is the same on each server. */
+    private long load(Transaction transaction, List<Server> servers) throws Exception {
+        long end = System.nanoTime() + (long) (TimeUnit.SECONDS.toNanos(1) * bench.options().seconds());
+        List<Long> counts = TestCluster.inParallel(branches(), branch -> {
+            long done = 0;
+            for (; System.nanoTime() - end < 0; done++) {
+                for (Server server : servers) {
+                    transaction.run(server.sessions.get(branch - 1), branch);
+                }
+            }
+            return done;
+        });
+        return counts.stream().mapToLong(Long::longValue).sum();
+    }
+
+    private static List<Integer> branches() {
+        return Stream.iterate(1, branch -> branch + 1).limit(SCALE).toList();
+    }
+
+    /** The primary of a cluster, and its result for each run. */
+    private static final class Server {
         private final TestNode primary;
         private final ProcessUsage postmaster;
+        private final List<Session> sessions = new ArrayList<>();
+        private final List<Long> pids = new ArrayList<>();
+        private final List<Double> perCpuSecond = new ArrayList<>();
 
-        /** Transactions per second. */
-        private final Map<Integer, List<Double>> rates = new HashMap<>();
+        /** The calculated rate if the sessions get all CPU time that the worker and the postmaster leave. */
+        private final List<Double> capacities = new ArrayList<>();
 
-        /** CPU time of the sessions per transaction, in µs. */
-        private final Map<Integer, List<Double>> costs = new HashMap<>();
+        private double sessionsBefore;
+        private double postmasterBefore;
 
-        Server(FailoverCluster cluster, TestNode primary) {
-            this.cluster = cluster;
-            this.primary = primary;
+        Server(FailoverCluster cluster) throws Exception {
+            cluster.awaitReplay();
+            this.primary = cluster.primary();
             this.postmaster = ProcessUsage.ofPostmaster(primary);
         }
 
-        /** Creates the tables, and fills the caches. */
-        void fill() {
-            PgBench load = new PgBench(primary);
-            load.createTables(SCALE);
-            load.runReadWrite(CLIENTS.get(CLIENTS.size() - 1), bench.options().seconds());
-        }
-
-        /** Without checkpoints on the standbys, they would create WAL files while commits wait. */
-        void prepare() throws Exception {
-            cluster.awaitStreaming();
-            cluster.awaitReplay();
-            TestCluster.inParallel(cluster.nodes(), node -> node.rows("CHECKPOINT"));
-        }
-
-        void measure(int clients) throws InterruptedException {
-            List<Long> others = primary.processes();
-            double before = postmaster.endedChildrenCpuSeconds();
-            Sample sample =
-                    new PgBench(primary).runReadWrite(clients, bench.options().seconds());
-            // the sessions end a moment after pgbench; another new process may remain
-            for (int check = 0; check < CHECKS && !others.containsAll(primary.processes()); check++) {
-                Thread.sleep(CHECK_MILLIS);
+        /** The speed of a process depends on the addresses of its memory, so each run has new sessions. */
+        void connect(Transaction transaction) throws SQLException {
+            for (int branch : branches()) {
+                Session session = new Session(DriverManager.getConnection(
+                        "jdbc:postgresql://" + primary.host().clientAddress() + "/postgres?user=postgres"
+                                + "&sslmode=require"));
+                sessions.add(session);
+                pids.add(session.number("SELECT pg_backend_pid()"));
+                if (!session.truth("SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)"
+                        + " WHERE pid = pg_backend_pid() OR backend_type = 'walsender'")) {
+                    throw new IllegalStateException("a client or a standby of " + primary + " does not use TLS");
+                }
+                for (int i = 0; i < WARM_UP; i++) {
+                    transaction.run(session, branch);
+                }
             }
-            double seconds = postmaster.endedChildrenCpuSeconds() - before;
-            rates.computeIfAbsent(clients, count -> new ArrayList<>()).add(sample.rate());
-            costs.computeIfAbsent(clients, count -> new ArrayList<>()).add(1e6 * seconds / sample.done());
+            sessionsBefore = ProcessUsage.exactCpuSeconds(primary.host(), pids);
+            postmasterBefore = postmasterSeconds();
         }
 
-        /** Describes the last run. */
-        String last(int clients) {
-            List<Double> rate = rates.get(clients);
-            return Row.figure(rate.get(rate.size() - 1)) + " /s, "
-                    + Row.figure(costs.get(clients).get(rate.size() - 1)) + " µs";
+        /** This includes the short processes that answer pgraft's probe. */
+        private double postmasterSeconds() {
+            return postmaster.cpuSeconds() + postmaster.endedChildrenCpuSeconds();
+        }
+
+        void finish(long transactions, double seconds, double workerSeconds) throws SQLException {
+            double rate = transactions / (ProcessUsage.exactCpuSeconds(primary.host(), pids) - sessionsBefore);
+            double otherCores = (workerSeconds + postmasterSeconds() - postmasterBefore) / seconds;
+            perCpuSecond.add(rate);
+            capacities.add(rate * (CORES - otherCores));
+            for (Session session : sessions) {
+                session.close();
+            }
+            sessions.clear();
+            pids.clear();
         }
     }
 }

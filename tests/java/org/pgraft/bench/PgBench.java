@@ -36,10 +36,10 @@ final class PgBench {
 
     /** Repeats a statement for the given time. */
     Sample run(String statement, int clients, double seconds) {
-        return lastSeconds(run(file(statement), clients, duration(clients, seconds)), seconds);
+        return lastSeconds(run(statement, clients, duration(clients, seconds)), seconds);
     }
 
-    /** Creates the tables for {@link #runReadWrite}. */
+    /** Creates the tables of pgbench's own transactions. */
     void createTables(int scale) {
         node.host()
                 .run(
@@ -58,14 +58,9 @@ final class PgBench {
                 .orFail("pgbench -i");
     }
 
-    /** Repeats the transaction with which pgbench measures reads and writes by default. */
-    Sample runReadWrite(int clients, double seconds) {
-        return lastSeconds(run(List.of("-b", "tpcb-like"), clients, duration(clients, seconds)), seconds);
-    }
-
     /** Runs a statement a given number of times, distributed over the clients, and returns this number. */
     long runTimes(String statement, int clients, long times) {
-        return run(file(statement), clients, List.of("-t", Long.toString(times / clients)))
+        return run(statement, clients, List.of("-t", Long.toString(times / clients)))
                 .size();
     }
 
@@ -97,7 +92,7 @@ final class PgBench {
                 seconds);
     }
 
-    private List<Done> run(List<String> script, int clients, List<String> extent) {
+    private List<Done> run(String statement, int clients, List<String> extent) {
         List<String> command = new ArrayList<>(List.of(
                 "env",
                 "PGOPTIONS=-c pgraft.read_consistency=" + consistency,
@@ -117,7 +112,7 @@ final class PgBench {
                 Integer.toString(Math.min(THREADS, clients)),
                 "-l",
                 "--log-prefix=" + logs));
-        command.addAll(script);
+        command.addAll(file(statement));
         command.addAll(extent);
         command.add("postgres");
         Output output = node.host().run(command.toArray(String[]::new)).orFail("pgbench");

@@ -1,5 +1,6 @@
 package org.pgraft.harness;
 
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
@@ -76,6 +77,17 @@ public final class ProcessUsage {
     /** CPU time used so far, in seconds. */
     public double cpuSeconds() {
         return userAndSystemSeconds(11);
+    }
+
+    /** CPU time that some sleeping processes have used so far, in seconds. It is not rounded to clock ticks. */
+    public static double exactCpuSeconds(NodeHost host, List<Long> pids) {
+        String files = pids.stream().map(pid -> "/proc/" + pid + "/schedstat").collect(Collectors.joining(" "));
+        return host.run("sh", "-c", "cat " + files)
+                .orFail("reading " + files)
+                .text()
+                .lines()
+                .mapToDouble(line -> Long.parseLong(line.split(" ")[0]) / 1e9)
+                .sum();
     }
 
     /** CPU time of all child processes that have ended so far, in seconds. */
