@@ -2,21 +2,21 @@ package org.pgraft.node.tls;
 
 import java.io.IOException;
 import java.security.GeneralSecurityException;
-import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import javax.net.ssl.SSLException;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509KeyManager;
 import org.apache.ratis.thirdparty.io.grpc.util.AdvancedTlsX509TrustManager;
 import org.apache.ratis.thirdparty.io.netty.handler.codec.http2.Http2SecurityUtil;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ApplicationProtocolConfig;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.ClientAuth;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.JdkSslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContextBuilder;
-import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslProvider;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilter;
 import org.pgraft.node.settings.TlsMode;
 import org.pgraft.node.settings.TlsSettings;
@@ -62,9 +62,8 @@ public final class Credentials {
                     .setVerification(AdvancedTlsX509TrustManager.Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
                     .setSslSocketAndEnginePeerVerifier(new AllowedNames(() -> allowedNames))
                     .build();
-            clientContext =
-                    mode.connectsWithTls() ? build(SslContextBuilder.forClient().keyManager(keyManager)) : null;
-        } catch (CertificateException | SSLException e) {
+            clientContext = mode.connectsWithTls() ? build(true) : null;
+        } catch (GeneralSecurityException e) {
             throw unusable(e);
         }
     }
@@ -111,7 +110,7 @@ public final class Credentials {
                                     "pgraft.tls_ca_file", settings.ca(), List.of(authorities), own.chain()))
                     .flatMap(Optional::stream)
                     .toList();
-            serverContext = build(SslContextBuilder.forServer(keyManager).clientAuth(ClientAuth.REQUIRE));
+            serverContext = build(false);
             accepted.trust(List.of(authorities));
             loaded = found;
             loads++;
@@ -120,20 +119,27 @@ public final class Credentials {
         }
     }
 
-    private SslContext build(SslContextBuilder builder) throws SSLException {
-        return builder.sslProvider(SslProvider.JDK)
-                .trustManager(trustManager)
-                .protocols(PROTOCOLS)
+    /** Without Netty's builder, which first tests the JDK with a key store. That derives two keys from a password. */
+    private SslContext build(boolean isClient) throws GeneralSecurityException {
+        final SSLContext context = SSLContext.getInstance("TLS");
+        context.init(new KeyManager[] {keyManager}, new TrustManager[] {trustManager}, null);
+        (isClient ? context.getClientSessionContext() : context.getServerSessionContext())
+                .setSessionTimeout(SESSION_SECONDS);
+        return new JdkSslContext(
+                context,
+                isClient,
                 // Only those with forward secrecy and authenticated encryption.
-                .ciphers(Http2SecurityUtil.CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
+                Http2SecurityUtil.CIPHERS,
+                SupportedCipherSuiteFilter.INSTANCE,
                 // Other services can have certificates of the same authority. They reject this name (RFC 7301).
-                .applicationProtocolConfig(new ApplicationProtocolConfig(
+                new ApplicationProtocolConfig(
                         ApplicationProtocolConfig.Protocol.ALPN,
                         ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                         ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                        "pgraft"))
-                .sessionTimeout(SESSION_SECONDS)
-                .build();
+                        "pgraft"),
+                isClient ? ClientAuth.NONE : ClientAuth.REQUIRE,
+                PROTOCOLS,
+                false);
     }
 
     private static ConfigException unusable(Exception cause) {
