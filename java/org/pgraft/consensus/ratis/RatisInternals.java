@@ -2,6 +2,7 @@ package org.pgraft.consensus.ratis;
 
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -12,6 +13,7 @@ import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.server.DivisionProperties;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.leader.FollowerInfo;
+import org.apache.ratis.server.raftlog.RaftLog;
 import org.apache.ratis.util.AwaitForSignal;
 import org.apache.ratis.util.JmxRegister;
 import org.apache.ratis.util.JvmPauseMonitor;
@@ -28,6 +30,7 @@ import org.apache.ratis.util.Timestamp;
 final class RatisInternals {
     private static final String IMPL = "org.apache.ratis.server.impl.";
     private static final String MEMBER = IMPL + "RaftServerImpl";
+    private static final String LOG = "org.apache.ratis.server.raftlog.segmented.SegmentedRaftLog";
 
     private static final Method CHANGE_TO_CANDIDATE = method(MEMBER, "changeToCandidate", boolean.class);
     private static final Method GET_ROLE = method(MEMBER, "getRole");
@@ -44,6 +47,9 @@ final class RatisInternals {
     private static final Field PAUSE_MONITOR = field(IMPL + "RaftServerProxy", "pauseMonitor");
     private static final Field BEAN = field(MEMBER, "jmxAdapter");
     private static final Field BEAN_NAME = field(JmxRegister.class.getName(), "registeredName");
+    private static final Field LOG_WRITER = field(LOG, "fileLogWorker");
+    private static final Field WRITE_BUFFER = field(LOG + "Worker", "writeBuffer");
+    private static final Field ZEROS = field(LOG + "OutputStream", "FILL");
 
     private RatisInternals() {}
 
@@ -97,6 +103,16 @@ final class RatisInternals {
     /** Sets whether Ratis assumes that the JMX bean of a member is registered. */
     static void setBeanRegistered(RaftServer.Division member, boolean registered) {
         set(BEAN_NAME, get(BEAN, member), registered ? ObjectName.WILDCARD : null);
+    }
+
+    /** The buffer in which the writer thread collects entries for the open segment. */
+    static ByteBuffer writeBuffer(RaftLog log) {
+        return (ByteBuffer) get(WRITE_BUFFER, get(LOG_WRITER, log));
+    }
+
+    /** The read-only buffer with which all logs extend their segments. */
+    static ByteBuffer zeros() {
+        return (ByteBuffer) get(ZEROS, null);
     }
 
     private static Method method(String owner, String name, Class<?>... parameters) {

@@ -71,6 +71,7 @@ final class RatisStateMachine extends BaseStateMachine {
     private final AppliedIndex applied;
     private final DurableVotes votes;
     private final LogSegments segments;
+    private final LogBuffers buffers;
     private final RaftEvents events;
     private final SnapshotSchedule snapshots;
     private final Latencies latencies;
@@ -131,6 +132,7 @@ final class RatisStateMachine extends BaseStateMachine {
         this.applied = applied;
         this.votes = votes;
         this.segments = segments;
+        this.buffers = new LogBuffers(openLog);
         this.events = events;
         this.snapshots = snapshots;
         this.latencies = latencies;
@@ -205,6 +207,7 @@ final class RatisStateMachine extends BaseStateMachine {
         return new DataApi() {
             @Override
             public CompletableFuture<Void> flush(long index) {
+                buffers.beforeFlush();
                 try {
                     segments.beforeFlush();
                     return CompletableFuture.completedFuture(null);
