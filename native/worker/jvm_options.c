@@ -98,6 +98,8 @@ static const char *const defaults[] = {
 	/* Keep memory and threads small, because the JVM shares the machine with a database. */
 	"-Xms18m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
 	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
+	/* Compiled code stays in memory, and much of it would never run again after the start. */
+	"-XX:CompileThresholdScaling=3",
 	/* By default, the JVM looks for free memory after each compilation, to start and end further threads. */
 	"-XX:CICompilerCount=2", "-XX:-UseDynamicNumberOfCompilerThreads",
 	/* By default, lmdbjava assembles machine code for each function.  The calls are as fast without it. */
