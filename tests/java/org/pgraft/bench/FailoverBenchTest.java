@@ -117,7 +117,10 @@ final class FailoverBenchTest {
     @Test
     void when_idle_servers_are_measured_then_the_report_is_written() throws Exception {
         FailoverBench bench = new FailoverBench(IdleDatabase.PART, options(IdleDatabase.PART));
-        bench.measure(Map.of(), cluster -> new IdleDatabase(bench, cluster).run());
+        bench.measure(Map.of(), cluster -> {
+            new IdleDatabase(bench, cluster).run();
+            new StandbyStarts(bench, cluster).run();
+        });
         Report.write(IdleDatabase.PART, bench.conditions(), bench.rows(), List.of(), List.of());
     }
 

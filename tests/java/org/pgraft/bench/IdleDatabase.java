@@ -11,7 +11,7 @@ import org.pgraft.harness.TestNode;
 record IdleDatabase(FailoverBench bench, FailoverCluster cluster) {
     static final String PART = "idle";
 
-    /** The JVM compiles periodic tasks only after about two hundred runs. */
+    /** The JVM compiles periodic tasks only after about six hundred runs. */
     private static final int WARM_UP_SECONDS = 180;
 
     /** There is one trial start in this time. */
@@ -54,7 +54,7 @@ record IdleDatabase(FailoverBench bench, FailoverCluster cluster) {
                 Row.figure("trial starts", ofTrials, UNIT),
                 Row.limited(
                         role + ": anonymous memory of the worker",
-                        50,
+                        55,
                         worker.memory().anonymous() / 1024.0,
                         "MB"),
                 Row.figure(

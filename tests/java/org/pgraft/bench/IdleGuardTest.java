@@ -24,6 +24,7 @@ import org.pgraft.harness.TestNode;
 @ExtendWith(LogsOnFailure.class)
 final class IdleGuardTest {
     private static final int HEARTBEATS = 80;
+    private static final int LATER_JAVA_MEGABYTES = 10;
 
     private static FailoverCluster cluster;
 
@@ -41,8 +42,11 @@ final class IdleGuardTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = FailoverCluster.started(
-                Map.of("pgraft.jvm_options", "-Xlog:gc:file=gc.log::filecount=0", "autovacuum", "off"));
+        cluster = FailoverCluster.started(Map.of(
+                "pgraft.jvm_options",
+                "-Xlog:gc,gc+init:file=gc.log::filecount=0 -Xlog:class+load:file=classes.log:none:filecount=0",
+                "autovacuum",
+                "off"));
         cluster.makeLeader(cluster.primary());
     }
 
@@ -55,20 +59,35 @@ final class IdleGuardTest {
 
     @Test
     void when_a_primary_is_idle_then_its_worker_does_little() throws Exception {
-        assertLittle(cluster.primary(), new Work(8, 4, 45), 80);
+        assertLittle(cluster.primary(), new Work(8, 4, 45), 64);
     }
 
     @Test
     void when_a_standby_is_idle_then_its_worker_does_little() throws Exception {
-        assertLittle(cluster.standbys().get(0), new Work(5.5, 2, 43), 76);
+        assertLittle(cluster.standbys().get(0), new Work(5.5, 2, 43), 62);
     }
 
+    /** Each class needs about 4 kB. If a new feature needs the classes, raise the limits. */
+    @Test
+    void when_a_cluster_has_formed_then_its_workers_have_loaded_few_classes() throws Exception {
+        for (TestNode node : cluster.nodes()) {
+            long own = matches(node, "classes.log", "(?n)^(org|com[.]sun[.]jna|com[.]kenai|jnr|io)[.]");
+            long all = matches(node, "classes.log", " source: ");
+            System.out.println(node + ": " + all + " classes, " + own + " of pgraft and its libraries");
+
+            assertTrue(own > 0 && own <= 4550, own + " classes of pgraft and its libraries");
+            assertTrue(all <= (hasJava17(node) ? 7950 : 9000), all + " classes");
+        }
+    }
+
+    /** @param megabytes the limit for memory with Java 17 */
     private static void assertLittle(TestNode node, Work limit, int megabytes) throws Exception {
         ProcessUsage worker = ProcessUsage.ofWorker(node);
         assertTrue(collections(node) > 0, "the collections of the start are not in the log");
         Work work = Await.value("the work of " + node, () -> count(node, worker), found -> found.isWithin(limit));
+        long most = 1024L * (megabytes + (hasJava17(node) ? 0 : LATER_JAVA_MEGABYTES));
         long kilobytes =
-                Await.value("anonymous memory in kB", () -> worker.memory().anonymous(), kb -> kb < 1024L * megabytes);
+                Await.value("anonymous memory in kB", () -> worker.memory().anonymous(), kb -> kb < most);
         System.out.println(node + ": " + work + ", " + kilobytes + " kB");
 
         assertTrue(cluster.primary().leads());
@@ -94,6 +113,14 @@ final class IdleGuardTest {
     }
 
     private static long collections(TestNode node) throws Exception {
-        return node.number("SELECT regexp_count(pg_read_file('gc.log'), 'Pause')");
+        return matches(node, "gc.log", "Pause");
+    }
+
+    private static boolean hasJava17(TestNode node) throws Exception {
+        return matches(node, "gc.log", "Version: 17") > 0;
+    }
+
+    private static long matches(TestNode node, String file, String pattern) throws Exception {
+        return node.number("SELECT regexp_count(pg_read_file('" + file + "'), '" + pattern + "')");
     }
 }

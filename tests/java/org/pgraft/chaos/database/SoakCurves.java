@@ -19,7 +19,7 @@ final class SoakCurves {
      * A diagram.
      *
      * @param tolerance see {@link Growth#continues}
-     * @param limit the highest value of something that is meant to grow up to it
+     * @param limit the highest permitted value
      */
     private record Measure(String name, double tolerance, double limit) {
         static Measure level(String name, double tolerance) {
@@ -32,6 +32,7 @@ final class SoakCurves {
     }
 
     private static final Measure OUTAGE = Measure.level("longest time without commits (s)", 0.5);
+    private static final Measure MEMORY = new Measure("memory of the worker (MB)", 1, 70);
 
     /** The points (minute, value) of each line of each diagram. */
     private final Map<Measure, Map<String, List<double[]>>> curves = new LinkedHashMap<>();
@@ -48,7 +49,7 @@ final class SoakCurves {
         ProcessUsage worker = new ProcessUsage(node.host(), pid);
         ProcessUsage postmaster = ProcessUsage.ofPostmaster(node);
         String wal = node.data() + "/pg_wal";
-        add(Measure.level("memory of the worker (MB)", 3), line, worker.memory().anonymous() / 1024.0);
+        add(MEMORY, line, worker.memory().anonymous() / 1024.0);
         add(
                 Measure.level("Java heap in use (MB)", 3),
                 line,
