@@ -293,6 +293,18 @@ emit_log(ErrorData *message)
 	omit_from_log(message);
 }
 
+/*
+ * The process that answers has done nothing that needs a cleanup, nor has another one without
+ * a startup packet.  The exit handlers of the libraries would take half of the CPU time of a
+ * probe.  PostgreSQL also skips them if such a process times out.
+ */
+static void
+skip_exit_handlers(int status, void *argument)
+{
+	if (MyProcPort != NULL && MyProcPort->user_name == NULL)
+		_exit(status);
+}
+
 /* ---------- log and disks ---------- */
 
 /*
@@ -431,4 +443,5 @@ pgraft_probe_register(void)
 	emit_log_hook = emit_log;
 	previous_client_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = see_login;
+	(void) on_exit(skip_exit_handlers, NULL);
 }
