@@ -143,11 +143,11 @@ oldest_wal(void)
  * its quorum; see quorum.c.  "error" is set only for PGRAFT_PROBLEM_PREVENTS_START.
  */
 static PgraftServerProblem
-find_config_problem(const char **error)
+find_config_problem(bool at_once, const char **error)
 {
 	ConfigVariable *settings;
 
-	if (!pgraft_config_read(&settings))
+	if (!pgraft_config_current(&settings, at_once))
 		return PGRAFT_PROBLEM_INVALID_FILES;
 	for (ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
 		if (strchr(setting->name, '.') == NULL && GetConfigOptionFlags(setting->name, true) == 0 &&
@@ -159,20 +159,21 @@ find_config_problem(const char **error)
 	return *error == NULL ? PGRAFT_PROBLEM_NONE : PGRAFT_PROBLEM_PREVENTS_START;
 }
 
-/* Reads the configuration files once per second, and when a trial start has ended. */
+/* Checks the configuration files once per second, and when a trial start has ended. */
 static PgraftServerProblem
 find_problem(bool standby, bool restarting)
 {
 	static int64 due = 0;
 	static PgraftServerProblem found = PGRAFT_PROBLEM_NONE;
 	static char reported[1024] = "";
+	bool tried = pgraft_start_check_round(restarting);
 
-	if (pgraft_start_check_round(restarting) || pgraft_boottime() > due)
+	if (tried || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
 		const char *error = "";
 
-		found = find_config_problem(&error);
+		found = find_config_problem(tried, &error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)
 			ereport(

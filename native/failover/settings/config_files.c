@@ -6,10 +6,18 @@
  */
 #include "prelude.h"
 
+#include <sys/stat.h>
+
 #include "utils/guc.h"
+#include "utils/memutils.h"
+#include "utils/timestamp.h"
 
 #include "failover/settings/config_files.h"
 #include "failover/settings/settings.h"
+#include "shmem/shared.h"
+
+/* Included files without settings are unknown, and a file server can have another clock. */
+#define KEEP_NS (10 * PGRAFT_NS_PER_S)
 
 /* PostgreSQL logs each missing file of include_if_exists, although it is not an error. */
 static void
@@ -33,6 +41,68 @@ pgraft_config_read(ConfigVariable **settings)
 			 ParseConfigFile(PG_AUTOCONF_FILENAME, false, NULL, 0, 0, DEBUG5, settings, &last);
 	emit_log_hook = log_hook;
 	return parsed;
+}
+
+/* The times of files can be a moment behind the clock. */
+static bool
+has_changed(const char *path, time_t since)
+{
+	struct stat status;
+
+	return stat(path, &status) != 0 || status.st_ctime >= since - 1;
+}
+
+/* Whether a file with one of these settings has changed, or its directory, which can be included as a whole. */
+static bool
+have_changed(const ConfigVariable *settings, time_t since)
+{
+	const char *last = "";
+
+	for (const ConfigVariable *setting = settings; setting != NULL; setting = setting->next)
+	{
+		char directory[MAXPGPATH];
+
+		if (strcmp(setting->filename, last) == 0)
+			continue;
+		last = setting->filename;
+		strlcpy(directory, last, sizeof(directory));
+		get_parent_directory(directory);
+		if (has_changed(last, since) || has_changed(directory, since))
+			return true;
+	}
+	return has_changed(ConfigFileName, since) || has_changed(PG_AUTOCONF_FILENAME, since);
+}
+
+/*
+ * As pgraft_config_read(), for checks that run each second.  Reads the files only if they have changed, after a
+ * reload, or with "at_once".  The settings are valid until the next call.
+ */
+bool
+pgraft_config_current(ConfigVariable **settings, bool at_once)
+{
+	static MemoryContext context = NULL;
+	static ConfigVariable *kept;
+	static int64 kept_until_ns = 0;
+	static TimestampTz reloaded;
+	static time_t read_at;
+
+	if (at_once || pgraft_boottime() >= kept_until_ns || reloaded != PgReloadTime || have_changed(kept, read_at))
+	{
+		MemoryContext caller;
+
+		if (context == NULL)
+			context = AllocSetContextCreate(TopMemoryContext, "pgraft configuration", ALLOCSET_SMALL_SIZES);
+		kept_until_ns = 0;
+		MemoryContextReset(context);
+		reloaded = PgReloadTime;
+		read_at = time(NULL);
+		caller = MemoryContextSwitchTo(context);
+		if (pgraft_config_read(&kept))
+			kept_until_ns = pgraft_boottime() + KEEP_NS;
+		MemoryContextSwitchTo(caller);
+	}
+	*settings = kept;
+	return kept_until_ns != 0;
 }
 
 /*

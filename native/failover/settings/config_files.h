@@ -5,6 +5,7 @@
 #include "utils/guc.h"
 
 extern bool pgraft_config_read(ConfigVariable **settings);
+extern bool pgraft_config_current(ConfigVariable **settings, bool at_once);
 extern const char *pgraft_config_restore_command(void);
 
 #endif /* PGRAFT_CONFIG_FILES_H */

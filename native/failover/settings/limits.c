@@ -173,7 +173,7 @@ find_wanted(int *wanted)
 {
 	ConfigVariable *settings;
 
-	if (!pgraft_config_read(&settings))
+	if (!pgraft_config_current(&settings, false))
 		return false;
 	for (int i = 0; i < LIMITS; i++)
 	{
