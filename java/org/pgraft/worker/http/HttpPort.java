@@ -15,11 +15,13 @@ import java.util.function.Function;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLEngine;
 import org.apache.ratis.thirdparty.io.netty.bootstrap.ServerBootstrap;
+import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.buffer.Unpooled;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFuture;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelFutureListener;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInitializer;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelOption;
 import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
@@ -54,6 +56,10 @@ final class HttpPort implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(HttpPort.class);
 
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    /** The first byte that a client of TLS sends. */
+    private static final byte TLS_HANDSHAKE = 22;
+
     private static final int CONNECTION_SECONDS = 30;
     private static final long WARN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
@@ -71,6 +77,7 @@ final class HttpPort implements AutoCloseable {
     /**
      * Opens the port.
      *
+     * @param tls if present, only health checks are answered without it
      * @param pages returns the response to a request; must not block
      */
     HttpPort(
@@ -114,12 +121,9 @@ final class HttpPort implements AutoCloseable {
             timeout.cancel(false);
             connections.remove(channel);
         });
-        tls.ifPresent(context -> {
-            final SSLEngine engine = context.createSSLEngine();
-            engine.setUseClientMode(false);
-            engine.setEnabledProtocols(PROTOCOLS);
-            channel.pipeline().addLast(new SslHandler(engine));
-        });
+        if (tls.isPresent()) {
+            channel.pipeline().addLast(new TlsDetector());
+        }
         channel.pipeline().addLast(new HttpRequestDecoder(), new HttpResponseEncoder(), new Exchange());
     }
 
@@ -154,6 +158,21 @@ final class HttpPort implements AutoCloseable {
         thread.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly(1, TimeUnit.SECONDS);
     }
 
+    /** Begins TLS if the client does. For a health check, the handshake would be most of the work. */
+    private final class TlsDetector extends ChannelInboundHandlerAdapter {
+        @Override
+        public void channelRead(ChannelHandlerContext context, Object message) {
+            if (message instanceof ByteBuf bytes && bytes.getByte(bytes.readerIndex()) == TLS_HANDSHAKE) {
+                final SSLEngine engine = tls.orElseThrow().createSSLEngine();
+                engine.setUseClientMode(false);
+                engine.setEnabledProtocols(PROTOCOLS);
+                context.pipeline().addAfter(context.name(), null, new SslHandler(engine));
+            }
+            context.fireChannelRead(message);
+            context.pipeline().remove(this);
+        }
+    }
+
     /** Answers the first request of a connection, and discards what follows. */
     private final class Exchange extends SimpleChannelInboundHandler<HttpObject> {
         private boolean received;
@@ -165,8 +184,13 @@ final class HttpPort implements AutoCloseable {
             }
             received = true;
             final boolean head = request.method().name().equals("HEAD");
-            parse(request)
-                    .map(parsed -> CompletableFuture.completedFuture(parsed).thenCompose(pages))
+            final Optional<PageRequest> page = parse(request);
+            final boolean lacksTls = tls.isPresent() && context.pipeline().get(SslHandler.class) == null;
+            if (lacksTls && page.filter(PageRequest::isHealthCheck).isEmpty()) {
+                abort(context.channel());
+                return;
+            }
+            page.map(parsed -> CompletableFuture.completedFuture(parsed).thenCompose(pages))
                     .orElseGet(() -> CompletableFuture.completedFuture(PageResponse.of(PageResponse.BAD_REQUEST)))
                     .exceptionally(this::failed)
                     .thenAccept(response -> send(context, response, head));

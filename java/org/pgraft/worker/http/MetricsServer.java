@@ -93,13 +93,13 @@ public final class MetricsServer implements AutoCloseable {
     }
 
     private CompletableFuture<PageResponse> respond(PageRequest request) {
-        final boolean metrics = request.path().startsWith("/metrics");
-        if (!metrics && !request.path().startsWith(StatusPages.PATH)) {
+        if (request.isHealthCheck()) {
             return CompletableFuture.completedFuture(healthPages.respond(request));
         }
         if (!token.accepts(request)) {
             return CompletableFuture.completedFuture(BearerToken.CHALLENGE);
         }
+        final boolean metrics = request.path().startsWith("/metrics");
         try {
             return CompletableFuture.supplyAsync(
                     () -> metrics ? metrics(request) : statusPages.respond(request), threads);

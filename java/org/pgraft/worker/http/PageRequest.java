@@ -11,4 +11,9 @@ import java.util.Map;
  * @param accept the header with this name; empty if there is none
  */
 record PageRequest(
-        String method, String path, Map<String, List<String>> parameters, String authorization, String accept) {}
+        String method, String path, Map<String, List<String>> parameters, String authorization, String accept) {
+    /** Health checks show only the role of the node, so they need neither the token nor TLS. */
+    boolean isHealthCheck() {
+        return !path.startsWith("/metrics") && !path.startsWith(StatusPages.PATH);
+    }
+}

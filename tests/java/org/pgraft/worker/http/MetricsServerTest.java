@@ -366,7 +366,7 @@ class MetricsServerTest {
     }
 
     @Test
-    void when_a_certificate_is_set_then_the_page_is_served_over_tls() throws Exception {
+    void when_a_certificate_is_set_then_only_health_checks_are_served_without_tls() throws Exception {
         final TestAuthority authority = new TestAuthority(root.resolve("ca"));
         final TestAuthority.Member member = authority.sign("m", "IP:127.0.0.1");
         final SSLContext tls = new HttpsCertificate(member.certificate(), member.key()).context();
@@ -381,6 +381,8 @@ class MetricsServerTest {
                             HttpResponse.BodyHandlers.ofString());
             assertTrue(page.body().contains("\npgraft_term 7.0\n"));
             assertThrows(IOException.class, () -> ask(server, "GET", "/metrics"), "plain text");
+            assertThrows(IOException.class, () -> ask(server, "GET", "/status.json"), "plain text");
+            assertEquals(200, ask(server, "GET", "/live").statusCode());
         }
     }
 
