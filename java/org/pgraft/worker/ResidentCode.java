@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * <p>Linux evicts pages of programs that have not run for a while. The worker needs just these when something unusual
  * happens, and the disk can then be busy. While one thread waits for such a page, the JVM cannot collect garbage, so
  * soon all threads wait, and leases expire. {@code mlock(2)} would need privileges. So this class uses all pages
- * regularly. If one was evicted nevertheless, it waits in a native call, which delays no other thread.
+ * regularly. If one was evicted nevertheless, it waits in a native call, which delays no other thread. Pages
+ * age only while Linux looks for memory, so nothing needs to be done otherwise.
  *
  * <p>Threads: its own. Needs Linux 5.14; with an older one, it has no effect.
  */
@@ -51,6 +52,7 @@ final class ResidentCode {
     }
 
     private List<Range> ranges = List.of();
+    private String scanned = "";
 
     private ResidentCode() {}
 
@@ -61,11 +63,27 @@ final class ResidentCode {
     }
 
     private void use() {
+        final String before = scanned;
+        scanned = scannedPages();
+        if (!scanned.isEmpty() && scanned.equals(before)) {
+            return;
+        }
         if (ranges.isEmpty()) {
             ranges = find();
         }
         // After a failure, the pages are only loaded when they are needed.
         ranges.forEach(range -> Libc.madvise(range.begin, range.end - range.begin, MADV_POPULATE_READ));
+    }
+
+    /** How many pages of files Linux has considered for eviction, in all control groups; empty if that is unknown. */
+    private static String scannedPages() {
+        try {
+            final String counters = Files.readString(Path.of("/proc/vmstat"), StandardCharsets.ISO_8859_1);
+            final int begin = counters.indexOf("pgscan_file ");
+            return begin < 0 ? "" : counters.substring(begin, counters.indexOf('\n', begin));
+        } catch (IOException e) {
+            return "";
+        }
     }
 
     private static List<Range> find() {
