@@ -32,7 +32,8 @@ install-engine:
 	$(INSTALL_SHLIB) $(TARGET)/pgraft.so '$(ENGINE).so.new'
 	$(INSTALL_DATA) $(TARGET)/pgraft.jar $(TARGET)/lib/*.jar packaging/installed/pgraft.classlist '$(ENGINE)/new/'
 	$(INSTALL_SCRIPT) packaging/installed/class_archive packaging/installed/trial_start '$(ENGINE)/new/'
-	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) '$(ENGINE)/new/tool/'
+	$(INSTALL_DATA) $(addprefix $(TARGET)/tool/,*.jar *.so pgraft.1 pgraft.bash) \
+		packaging/installed/pgraft-pooler.classlist '$(ENGINE)/new/tool/'
 	$(INSTALL_SCRIPT) packaging/installed/pgraft '$(ENGINE)/new/tool/'
 	cd '$(ENGINE)' && for file in *.jsa tool/*.jsa *.jar tool/*.jar; do \
 		[ -e "new/$$file" ] || rm -f "$$file" || exit; done

@@ -15,12 +15,13 @@ import org.pgraft.tool.machine.Programs;
  * @param driver the JDBC driver, for the agent
  */
 record PoolerPrograms(Path pgbouncer, String version, Path driver) {
+    static final String DEFAULT_DRIVER = "/usr/share/java/postgresql.jar";
+
     static PoolerPrograms find() throws IOException, InterruptedException {
         final Path pgbouncer = Programs.find("pgbouncer")
                 .orElseThrow(() ->
                         ToolException.failed("pgbouncer not found", "On Debian, install the package pgraft-pooler."));
-        final Path driver = Path.of(
-                        System.getenv().getOrDefault("PGRAFT_JDBC_DRIVER", "/usr/share/java/postgresql.jar"))
+        final Path driver = Path.of(System.getenv().getOrDefault("PGRAFT_JDBC_DRIVER", DEFAULT_DRIVER))
                 .toAbsolutePath();
         if (!Files.isReadable(driver)) {
             throw ToolException.failed(

@@ -36,7 +36,6 @@ public final class Supervisor {
         return jvm(
                 classPath,
                 "-Xint",
-                "-Xms2m",
                 "-Xmx8m",
                 "-Djdk.lang.Process.launchMechanism=FORK",
                 Supervisor.class.getName(),
@@ -53,6 +52,12 @@ public final class Supervisor {
                 "-XX:+UseSerialGC",
                 "-XX:-UsePerfData",
                 "-XX:+ExitOnOutOfMemoryError",
+                "-Xms2m",
+                "-Xmn1m",
+                "-XX:StringTableSize=1024",
+                // At any other address, the JVM would have to rewrite all pages of the class archive.
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:ArchiveRelocationMode=0",
                 "-cp",
                 classPath));
         command.addAll(List.of(arguments));
@@ -117,15 +122,7 @@ public final class Supervisor {
     private synchronized Process start(String program) throws IOException, InterruptedException {
         blockIfStopping();
         final List<String> command = program.equals(PoolerState.AGENT)
-                ? jvm(
-                        System.getProperty("java.class.path"),
-                        "-Xms4m",
-                        "-Xmx24m",
-                        "-XX:TieredStopAtLevel=1",
-                        "-Dsun.net.inetaddr.ttl=5",
-                        "-Dsun.net.inetaddr.negative.ttl=0",
-                        PoolerAgent.class.getName(),
-                        directory.toString())
+                ? agent()
                 : List.of(pgbouncer, directory.resolve(program + ".ini").toString());
         final Process process = new ProcessBuilder(command)
                 .directory(state.directory().toFile())
@@ -138,6 +135,27 @@ public final class Supervisor {
             throw e;
         }
         return process;
+    }
+
+    private List<String> agent() {
+        final String classPath = System.getProperty("java.class.path");
+        final List<String> arguments = new ArrayList<>(List.of(
+                "-Xmx24m",
+                "-XX:MinHeapFreeRatio=10",
+                "-XX:TieredStopAtLevel=1",
+                "-XX:CompileThresholdScaling=10",
+                // Early updates of Java 17 lack the next option.
+                "-XX:+IgnoreUnrecognizedVMOptions",
+                "-XX:TrimNativeHeapInterval=10000",
+                "-Dsun.net.inetaddr.ttl=5",
+                "-Dsun.net.inetaddr.negative.ttl=0"));
+        // The launcher creates it for the default driver. Where it is of no use, it would disable the archive of Java.
+        final Path archive = Path.of(classPath.substring(0, classPath.indexOf(':'))).resolveSibling("pooler.jsa");
+        if (Files.isReadable(archive) && classPath.endsWith(":" + PoolerPrograms.DEFAULT_DRIVER)) {
+            arguments.add("-XX:SharedArchiveFile=" + archive);
+        }
+        arguments.addAll(List.of(PoolerAgent.class.getName(), directory.toString()));
+        return jvm(classPath, arguments.toArray(String[]::new));
     }
 
     private synchronized void blockIfStopping() throws InterruptedException {
