@@ -120,6 +120,7 @@ final class FailoverBenchTest {
         bench.measure(Map.of(), cluster -> {
             new IdleDatabase(bench, cluster).run();
             new StandbyStarts(bench, cluster).run();
+            new IdleDatabase(bench, cluster).runWithClients();
         });
         Report.write(IdleDatabase.PART, bench.conditions(), bench.rows(), List.of(), List.of());
     }

@@ -6,8 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.ExtendWith;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -15,6 +18,7 @@ import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.harness.ProcessUsage;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.TestPooler;
 
 /**
  * Counts what the workers of an idle cluster with failover do during a number of heartbeats. These counts do not depend
@@ -22,9 +26,13 @@ import org.pgraft.harness.TestNode;
  */
 @Tag("guard")
 @ExtendWith(LogsOnFailure.class)
+@TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class IdleGuardTest {
     private static final int HEARTBEATS = 80;
     private static final int LATER_JAVA_MEGABYTES = 10;
+
+    /** With Java 17, a pooler needs 32 MB. Later versions need more. */
+    private static final int POOLER_MEGABYTES = 45;
 
     private static FailoverCluster cluster;
 
@@ -65,6 +73,17 @@ final class IdleGuardTest {
     @Test
     void when_a_standby_is_idle_then_its_worker_does_little() throws Exception {
         assertLittle(cluster.standbys().get(0), new Work(5.5, 2, 43), 62);
+    }
+
+    @Test
+    @Order(Integer.MAX_VALUE) // the cluster is no longer idle afterwards
+    void when_a_pooler_has_followed_a_switchover_then_its_agent_and_supervisor_are_small() throws Exception {
+        try (TestPooler pooler = TestPooler.started(cluster)) {
+            cluster.makePrimary(cluster.standbys().get(0));
+            pooler.awaitConnected();
+            double megabytes = Await.value("anonymous memory in MB", pooler::megabytes, mb -> mb < POOLER_MEGABYTES);
+            System.out.println("pooler: " + megabytes + " MB");
+        }
     }
 
     /** Each class needs about 4 kB. If a new feature needs the classes, raise the limits. */

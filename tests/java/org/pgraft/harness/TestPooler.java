@@ -264,6 +264,18 @@ public final class TestPooler implements AutoCloseable {
                 .orFail("kill");
     }
 
+    /** The anonymous memory of the agent and of the process that has started it. */
+    public double megabytes() {
+        double kilobytes = 0;
+        for (String program : List.of("agent", "run")) {
+            Output pid = host.run("cat", directory + "/state/" + program + ".pid");
+            kilobytes += new ProcessUsage(host, Long.parseLong(pid.orFail("cat").text().strip()))
+                    .memory()
+                    .anonymous();
+        }
+        return kilobytes / 1024;
+    }
+
     /** Changes a setting of PgBouncer as an operator does. The agent restarts. */
     public void configure(String line) throws InterruptedException {
         String routed = "writes: new transactions use";
