@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * <p>Linux evicts pages of programs that have not run for a while. The worker needs just these when something unusual
  * happens, and the disk can then be busy. While one thread waits for such a page, the JVM cannot collect garbage, so
  * soon all threads wait, and leases expire. {@code mlock(2)} would need privileges. So this class uses all pages
- * regularly. If one was evicted nevertheless, it waits in a native call, which delays no other thread. Pages
- * age only while Linux looks for memory, so nothing needs to be done otherwise.
+ * regularly. If one was evicted nevertheless, it waits in a native call, which delays no other thread. Pages age only
+ * while Linux looks for memory, so nothing needs to be done otherwise.
  *
  * <p>Threads: its own. Needs Linux 5.14; with an older one, it has no effect.
  */

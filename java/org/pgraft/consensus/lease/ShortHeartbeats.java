@@ -6,9 +6,9 @@ import java.util.concurrent.TimeUnit;
  * When a heartbeat may bypass Ratis. A short heartbeat contains only the time of sending. It stands for the last full
  * message on its connection, without the entries.
  *
- * <p>The leader sends one if a full heartbeat would say nothing new. The follower records the contact in Ratis, and then
- * confirms its term as in any response. If it does not follow that leader in that term, it passes a full heartbeat to
- * Ratis instead.
+ * <p>The leader sends one if a full heartbeat would say nothing new. The follower records the contact in Ratis, and
+ * then confirms its term as in any response. If it does not follow that leader in that term, it passes a full heartbeat
+ * to Ratis instead.
  *
  * <p>Immutable. An instance is what a follower has reported in its last response to a full message.
  *

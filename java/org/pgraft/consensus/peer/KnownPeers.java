@@ -141,7 +141,8 @@ public final class KnownPeers {
     private void keepConnected(PeerClients connections) {
         members.get().forEach((id, address) -> {
             if (id != self
-                    && (!connections.connected(address) || connections.failure(address).isPresent())) {
+                    && (!connections.connected(address)
+                            || connections.failure(address).isPresent())) {
                 // The member closes a connection on which it receives nothing.
                 connections.call(address, request(cluster, self), CALL_NANOS);
             }

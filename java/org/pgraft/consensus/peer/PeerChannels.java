@@ -55,7 +55,8 @@ public final class PeerChannels {
     static final int CONNECT_TIMEOUT_MILLIS = 1000;
 
     /**
-     * By default, each message is followed by another read, with a new buffer, that finds nothing. Null omits the option.
+     * By default, each message is followed by another read, with a new buffer, that finds nothing. Null omits the
+     * option.
      */
     static final EpollMode EPOLL_MODE = Epoll.isAvailable() ? EpollMode.LEVEL_TRIGGERED : null;
 

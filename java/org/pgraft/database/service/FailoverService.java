@@ -250,7 +250,9 @@ public final class FailoverService {
         return group.stored().orElse(VersionedRecord.NONE);
     }
 
-    /** Called when the leader lease was extended. After a change of the state, the next round renews the primary lease. */
+    /**
+     * Called when the leader lease was extended. After a change of the state, the next round renews the primary lease.
+     */
     private void leaseExtended() {
         final long now = clock.nanos();
         if (!leads) {
@@ -352,8 +354,11 @@ public final class FailoverService {
 
     /** The end of the WAL stream is the first sign of a failed primary. */
     private boolean expectsOutage(ServerReport own, LeaderView seen) {
-        final boolean received = observed != null && observed.server().upstream().receiving();
-        return !seen.served() || state.orders().successor() != 0 || (received && !own.upstream().receiving());
+        final boolean received =
+                observed != null && observed.server().upstream().receiving();
+        return !seen.served()
+                || state.orders().successor() != 0
+                || (received && !own.upstream().receiving());
     }
 
     /** Only a standby that can take over needs the blocks of the primary. Loading them must not delay replay. */

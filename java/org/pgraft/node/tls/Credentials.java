@@ -92,7 +92,8 @@ public final class Credentials {
         }
         final List<Object> found =
                 List.of(settings, host, FileContents.read(settings.key(), settings.certificate(), settings.ca()));
-        if (found.equals(loaded) && expiries.stream().allMatch(each -> each.time().isAfter(Instant.now()))) {
+        if (found.equals(loaded)
+                && expiries.stream().allMatch(each -> each.time().isAfter(Instant.now()))) {
             return;
         }
         LOG.debug("verifying the certificate in \"{}\"", settings.certificate());

@@ -9,8 +9,8 @@ import java.util.List;
 import org.pgraft.shared.os.ConfigException;
 
 /**
- * The contents of the files with a certificate and its key, for comparisons. Each promotion causes a reload, and clients
- * would wait while unchanged certificates are verified again. Immutable.
+ * The contents of the files with a certificate and its key, for comparisons. Each promotion causes a reload, and
+ * clients would wait while unchanged certificates are verified again. Immutable.
  */
 record FileContents(List<ByteBuffer> contents) {
     /**

@@ -150,7 +150,8 @@ public final class Supervisor {
                 "-Dsun.net.inetaddr.ttl=5",
                 "-Dsun.net.inetaddr.negative.ttl=0"));
         // The launcher creates it for the default driver. Where it is of no use, it would disable the archive of Java.
-        final Path archive = Path.of(classPath.substring(0, classPath.indexOf(':'))).resolveSibling("pooler.jsa");
+        final Path archive =
+                Path.of(classPath.substring(0, classPath.indexOf(':'))).resolveSibling("pooler.jsa");
         if (Files.isReadable(archive) && classPath.endsWith(":" + PoolerPrograms.DEFAULT_DRIVER)) {
             arguments.add("-XX:SharedArchiveFile=" + archive);
         }

@@ -12,7 +12,12 @@ import org.pgraft.harness.TestNode;
 /** The reason for an outage, or a false alarm. */
 enum Cause {
     KILL("node killed", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
-    FIRST_KILL("node killed, first failover after 3 minutes of rest", 0.9, 2.5, FailoverCluster::kill, FailoverCluster::start),
+    FIRST_KILL(
+            "node killed, first failover after 3 minutes of rest",
+            0.9,
+            2.5,
+            FailoverCluster::kill,
+            FailoverCluster::start),
     LOWEST_TTL(
             "node killed, Patroni with its lowest ttl",
             Row.NO_LIMIT,

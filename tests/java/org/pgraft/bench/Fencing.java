@@ -180,7 +180,8 @@ final class Fencing {
 
     /** Returns the number of transactions, which is the same on each server. */
     private long load(Transaction transaction, List<Server> servers) throws Exception {
-        long end = System.nanoTime() + (long) (TimeUnit.SECONDS.toNanos(1) * bench.options().seconds());
+        long end = System.nanoTime()
+                + (long) (TimeUnit.SECONDS.toNanos(1) * bench.options().seconds());
         List<Long> counts = TestCluster.inParallel(branches(), branch -> {
             long done = 0;
             for (; System.nanoTime() - end < 0; done++) {
@@ -220,9 +221,8 @@ final class Fencing {
         /** The speed of a process depends on the addresses of its memory, so each run has new sessions. */
         void connect(Transaction transaction) throws SQLException {
             for (int branch : branches()) {
-                Session session = new Session(DriverManager.getConnection(
-                        "jdbc:postgresql://" + primary.host().clientAddress() + "/postgres?user=postgres"
-                                + "&sslmode=require"));
+                Session session = new Session(DriverManager.getConnection("jdbc:postgresql://"
+                        + primary.host().clientAddress() + "/postgres?user=postgres" + "&sslmode=require"));
                 sessions.add(session);
                 pids.add(session.number("SELECT pg_backend_pid()"));
                 if (!session.truth("SELECT bool_and(ssl) FROM pg_stat_ssl JOIN pg_stat_activity USING (pid)"

@@ -22,8 +22,8 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /**
- * Counts needless work of the two other workers between the last commit of a primary and the first one of its successor.
- * A regular task can begin just before they notice the failure, so an outage is repeated if it contains any.
+ * Counts needless work of the two other workers between the last commit of a primary and the first one of its
+ * successor. A regular task can begin just before they notice the failure, so an outage is repeated if it contains any.
  */
 @Tag("guard")
 @ExtendWith(LogsOnFailure.class)
@@ -89,7 +89,9 @@ final class OutageGuardTest {
         Instant end = gap.begin().plus(gap.length());
         List<String> lines = MergedLog.between(others, gap.begin(), end);
         assertTrue(lines.stream().anyMatch(line -> line.contains("selected new timeline")), "this is not the outage");
-        return lines.stream().filter(line -> WORK.stream().anyMatch(line::contains)).toList();
+        return lines.stream()
+                .filter(line -> WORK.stream().anyMatch(line::contains))
+                .toList();
     }
 
     /** After its start, a member prepares its connections, and then tests them. */

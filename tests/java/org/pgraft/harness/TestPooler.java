@@ -269,7 +269,8 @@ public final class TestPooler implements AutoCloseable {
         double kilobytes = 0;
         for (String program : List.of("agent", "run")) {
             Output pid = host.run("cat", directory + "/state/" + program + ".pid");
-            kilobytes += new ProcessUsage(host, Long.parseLong(pid.orFail("cat").text().strip()))
+            kilobytes += new ProcessUsage(
+                            host, Long.parseLong(pid.orFail("cat").text().strip()))
                     .memory()
                     .anonymous();
         }

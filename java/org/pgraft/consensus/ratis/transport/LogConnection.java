@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The two TCP connections on which a leader sends to a follower. Heartbeats have their own, so that they do not wait for
- * entries on a slow network. The appenders of several terms can use them, one after the other.
+ * The two TCP connections on which a leader sends to a follower. Heartbeats have their own, so that they do not wait
+ * for entries on a slow network. The appenders of several terms can use them, one after the other.
  *
  * <p>Thread-safe. Only {@link #awaitConnected} blocks.
  */

@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the messages of a leader to Ratis, in order, and sends the responses. Only {@linkplain ShortHeartbeats short heartbeats} bypass Ratis. With each response, this node confirms
- * its current term for the leader lease. After an error, the connection is closed. The leader then connects again, and
- * repeats the entries that this node has not confirmed.
+ * Passes the messages of a leader to Ratis, in order, and sends the responses. Only {@linkplain ShortHeartbeats short
+ * heartbeats} bypass Ratis. With each response, this node confirms its current term for the leader lease. After an
+ * error, the connection is closed. The leader then connects again, and repeats the entries that this node has not
+ * confirmed.
  *
  * <p>Runs on the event loop of the {@link LogTransport}. Delayed responses complete on other threads.
  */

@@ -114,7 +114,8 @@ final class DurableResponsesTest {
                             .newFactory(PgraftRpcType.parameters(null, transport, null, follower.number())))
                     .newRaftServerRpc(server(response(AppendResult.SUCCESS, 7)));
             follower.port()
-                    .receiveLog(accepted -> transport.accept(accepted, (message, address) -> true, LeaderContact::record, received -> 1));
+                    .receiveLog(accepted -> transport.accept(
+                            accepted, (message, address) -> true, LeaderContact::record, received -> 1));
             leader.connect(follower.address());
             flushIndex = 6;
             DataOutputStream out = new DataOutputStream(leader.getOutputStream());

@@ -72,7 +72,8 @@ final class LogRequestHandlerTest {
     }
 
     private ChannelFuture accept(Channel accepted) {
-        return transport.accept(accepted, (message, address) -> isMember, this::recordContact, receivedNanos -> currentTerm);
+        return transport.accept(
+                accepted, (message, address) -> isMember, this::recordContact, receivedNanos -> currentTerm);
     }
 
     private boolean recordContact(RaftServer.Division member, RaftPeerId sender, long term) {

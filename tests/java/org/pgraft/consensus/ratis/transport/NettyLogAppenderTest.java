@@ -183,7 +183,11 @@ final class NettyLogAppenderTest {
     }
 
     private static long silenceMillis(RaftServer.Division follower) {
-        return follower.getInfo().getRoleInfoProto().getFollowerInfo().getLeaderInfo().getLastRpcElapsedTimeMs();
+        return follower.getInfo()
+                .getRoleInfoProto()
+                .getFollowerInfo()
+                .getLeaderInfo()
+                .getLastRpcElapsedTimeMs();
     }
 
     @ParameterizedTest

@@ -91,8 +91,8 @@ final class RaftMember implements AutoCloseable {
                 .build();
         server.start();
         peerPort = TestPort.open(port, credentials, this::vote).port();
-        peerPort.receiveLog(
-                accepted -> transport.accept(accepted, (message, from) -> identify(from), this::recordContact, this::currentTerm));
+        peerPort.receiveLog(accepted ->
+                transport.accept(accepted, (message, from) -> identify(from), this::recordContact, this::currentTerm));
     }
 
     private boolean recordContact(RaftServer.Division member, RaftPeerId sender, long term) {
