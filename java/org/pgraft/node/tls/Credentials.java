@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -37,6 +38,14 @@ import org.slf4j.LoggerFactory;
 public final class Credentials {
     private static final Logger LOG = LoggerFactory.getLogger(Credentials.class);
     private static final String[] PROTOCOLS = {"TLSv1.3", "TLSv1.2"};
+
+    /**
+     * Those with forward secrecy and authenticated encryption. ChaCha20 is preferred, because only Java's optimizing
+     * compiler uses the processor's instructions for AES-GCM. Without them, it needs five times the CPU time.
+     */
+    private static final List<String> CIPHERS = Http2SecurityUtil.CIPHERS.stream()
+            .sorted(Comparator.comparing(name -> !name.contains("CHACHA20")))
+            .toList();
 
     /** A resumed session does not verify certificates again, so it must not outlive a reload. */
     private static final int SESSION_SECONDS = 1;
@@ -129,8 +138,7 @@ public final class Credentials {
         return new JdkSslContext(
                 context,
                 isClient,
-                // Only those with forward secrecy and authenticated encryption.
-                Http2SecurityUtil.CIPHERS,
+                CIPHERS,
                 SupportedCipherSuiteFilter.INSTANCE,
                 // Other services can have certificates of the same authority. They reject this name (RFC 7301).
                 new ApplicationProtocolConfig(

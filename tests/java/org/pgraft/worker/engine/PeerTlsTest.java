@@ -172,6 +172,12 @@ final class PeerTlsTest {
         assertTrue(handshake(port, "-tls1_3").contains("New, TLSv1.3"));
     }
 
+    @Test
+    void when_a_client_prefers_aes_then_the_member_still_selects_the_faster_chacha20() throws Exception {
+        final int port = listen(credentials(TlsMode.ON, member));
+        assertTrue(handshake(port, "-tls1_3").contains("Cipher is TLS_CHACHA20_POLY1305_SHA256"));
+    }
+
     /**
      * Clients without a valid certificate of a member are rejected. They trust the server, so only the server can
      * reject them.
