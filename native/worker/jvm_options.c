@@ -121,6 +121,13 @@ static const char *const defaults[] = {
 	"-XX:+UnlockDiagnosticVMOptions", "-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000",
 	"-Xshare:auto"};
 
+/* How the heap grows, unless an administrator selects its initial size or the garbage collector. */
+static const char *const small_heap[] = {
+	/* The first full collection enlarges the space for new objects.  An idle engine needs none. */
+	"-XX:NewSize=2m", "-XX:MaxNewSize=4m",
+	/* By default, up to 70 % of the heap stay free after a full collection. */
+	"-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40", "-XX:-ShrinkHeapInSteps"};
+
 /* Options that protect the server, and that the libraries need. */
 static const char *const fixed[] = {
 	/* Leave signal handling to PostgreSQL. */
@@ -194,9 +201,8 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	if (!has_option(own, "-XX:+Use", "GC"))
 	{
 		options = lappend(options, "-XX:+UseSerialGC");
-		/* The first full collection enlarges the space for new objects.  An idle engine needs none. */
 		if (!has_option(own, "-Xms", ""))
-			options = lappend(options, "-XX:NewSize=2m");
+			options = add_all(options, small_heap, lengthof(small_heap));
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));

@@ -31,10 +31,11 @@ public final class RatisProperties {
     public static final int CATCH_UP_GAP = 100;
 
     private static final int SNAPSHOT_CHUNK_BYTES = 1 << 20;
-    private static final int SEGMENT_BYTES = 4 << 20;
     private static final int PREALLOCATED_BYTES = 64 << 10;
-    private static final int CACHED_BYTES = 4 << 20;
     private static final int QUEUE_BYTES = 8 << 20;
+
+    /** Ratis keeps the entries of the open segment in the heap. A larger entry gets its own segment. */
+    private static final int SEGMENT_BYTES = 1 << 20;
 
     /** Difference between the longest and the shortest election timeout, as a fraction of the shortest. */
     private static final double ELECTION_TIMEOUT_SPREAD = 0.3;
@@ -100,7 +101,7 @@ public final class RatisProperties {
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf(PREALLOCATED_BYTES));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
-        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(CACHED_BYTES));
+        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf(SEGMENT_BYTES));
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf(Limits.ENTRY_BYTES_MAX + 8));
         RaftServerConfigKeys.Log.setQueueByteLimit(properties, SizeInBytes.valueOf(QUEUE_BYTES));
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, SizeInBytes.valueOf(Limits.ENTRY_BYTES_MAX));

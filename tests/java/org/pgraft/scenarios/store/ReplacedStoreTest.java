@@ -67,7 +67,7 @@ final class ReplacedStoreTest extends ClusterTest {
             follower.signal(worker, "STOP");
             try (Session writing = leader.connect()) {
                 Await.until("the leader has purged the next entry of the follower", () -> {
-                    // The log is purged by whole segments of 4 MB.
+                    // The log is purged by whole segments of 1 MB.
                     for (int i = 0; i < 5; i++) {
                         writing.run("SELECT pgraft_kv_put('large', repeat('v', 1000000))");
                     }

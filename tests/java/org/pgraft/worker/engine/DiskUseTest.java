@@ -23,7 +23,7 @@ final class DiskUseTest extends EngineFixture {
     private static final int KEPT_REVISIONS = 100;
     private static final int ENTRIES = 2_000;
     private static final int ENTRIES_PER_SAMPLE = 20;
-    private static final int SEGMENT_BYTES = 4 << 20;
+    private static final int SEGMENT_BYTES = 1 << 20;
 
     /** Entries that may be written while a snapshot is taken and history is compacted, which happens once a second. */
     private static final int SLACK_ENTRIES = 200;
