@@ -51,7 +51,7 @@ public final class Credentials {
     private static final int SESSION_SECONDS = 1;
 
     private final TlsMode mode;
-    private final AcceptedConnections accepted = new AcceptedConnections();
+    private final OpenConnections connections = new OpenConnections();
     private final AdvancedTlsX509KeyManager keyManager = new AdvancedTlsX509KeyManager();
     private final AdvancedTlsX509TrustManager trustManager;
     private final SslContext clientContext;
@@ -71,7 +71,7 @@ public final class Credentials {
                     .setVerification(AdvancedTlsX509TrustManager.Verification.CERTIFICATE_AND_HOST_NAME_VERIFICATION)
                     .setSslSocketAndEnginePeerVerifier(new AllowedNames(() -> allowedNames))
                     .build();
-            clientContext = mode.connectsWithTls() ? build(true) : null;
+            clientContext = mode.connectsWithTls() ? connections.observe(build(true)) : null;
         } catch (GeneralSecurityException e) {
             throw unusable(e);
         }
@@ -121,7 +121,7 @@ public final class Credentials {
                     .flatMap(Optional::stream)
                     .toList();
             serverContext = build(false);
-            accepted.trust(List.of(authorities));
+            connections.trust(List.of(authorities));
             loaded = found;
             loads++;
         } catch (GeneralSecurityException | IOException e) {
@@ -162,8 +162,8 @@ public final class Credentials {
         return loads;
     }
 
-    AcceptedConnections accepted() {
-        return accepted;
+    OpenConnections connections() {
+        return connections;
     }
 
     public TlsMode mode() {

@@ -95,7 +95,7 @@ public final class TlsAcceptor {
             }
             if (SslHandshakeCompletionEvent.SUCCESS.equals(event)) {
                 LOG.debug("completed a TLS handshake with {}", context.channel().remoteAddress());
-                credentials.accepted().add(context.channel());
+                credentials.connections().add(context.channel());
             }
             context.fireUserEventTriggered(event);
         }

@@ -150,6 +150,20 @@ final class PeerTlsTest {
     }
 
     @Test
+    void when_the_client_reloads_another_authority_then_it_closes_connections_to_the_old_one() throws Exception {
+        final Credentials dialing = credentials(TlsMode.ON, other);
+        final int port = listen(credentials(TlsMode.ON, member));
+        final PeerClients standing = clients(dialing);
+        assertArrayEquals(ANSWER, ask(standing, port));
+
+        final TestAuthority next = new TestAuthority(root.resolve("next"));
+        dialing.reload(next.settings(TlsMode.ON, next.sign("n2", "IP:127.0.0.1")), "127.0.0.1");
+        TestEngine.await(
+                "the end of the connection",
+                () -> !standing.connected(new InetSocketAddress(InetAddress.getLoopbackAddress(), port)));
+    }
+
+    @Test
     void when_the_clients_certificate_is_reloaded_then_its_next_connection_uses_it() throws Exception {
         final TestAuthority next = new TestAuthority(root.resolve("next"));
         final Credentials dialing = credentials(TlsMode.ON, other);

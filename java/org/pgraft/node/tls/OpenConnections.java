@@ -8,15 +8,22 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.DelegatingSslContext;
+import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
+import org.apache.ratis.thirdparty.io.netty.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closes the connections of clients whose authority is no longer trusted. Thread-safe, without locks. */
-final class AcceptedConnections {
-    private static final Logger LOG = LoggerFactory.getLogger(AcceptedConnections.class);
+/**
+ * Closes the connections whose peer has a certificate of an authority that is no longer trusted. This includes outgoing
+ * ones, because such a peer could keep them open. Thread-safe, without locks.
+ */
+final class OpenConnections {
+    private static final Logger LOG = LoggerFactory.getLogger(OpenConnections.class);
 
     /** Members connect again with their new certificates. If all did so at once, the leases could expire. */
     private static final long SPREAD_MILLIS = 2000;
@@ -33,6 +40,24 @@ final class AcceptedConnections {
         if (hasRemoved) {
             check(channel);
         }
+    }
+
+    /** Returns a context that adds its connections. */
+    SslContext observe(SslContext context) {
+        return new DelegatingSslContext(context) {
+            @Override
+            protected void initEngine(SSLEngine engine) {}
+
+            @Override
+            protected void initHandler(SslHandler handler) {
+                final Future<Channel> handshake = handler.handshakeFuture();
+                handshake.addListener(done -> {
+                    if (handshake.isSuccess()) {
+                        add(handshake.getNow());
+                    }
+                });
+            }
+        };
     }
 
     void trust(List<X509Certificate> current) {
@@ -60,7 +85,7 @@ final class AcceptedConnections {
                     tls == null ? new Certificate[0] : tls.engine().getSession().getPeerCertificates();
             for (int i = 0; i < chain.length; i++) {
                 final X509Certificate each = (X509Certificate) chain[i];
-                // The handshake has verified the first certificate. A client can append any others.
+                // The handshake has verified the first certificate. A peer can append any others.
                 if (i > 0) {
                     chain[i - 1].verify(each.getPublicKey());
                 }
