@@ -34,7 +34,7 @@ public final class RatisProperties {
     private static final int PREALLOCATED_BYTES = 64 << 10;
     private static final int QUEUE_BYTES = 8 << 20;
 
-    /** Ratis keeps the entries of the open segment in the heap. A larger entry gets its own segment. */
+    /** Ratis keeps the entries of the open segment in the heap. A large entry can exceed this size. */
     private static final int SEGMENT_BYTES = 1 << 20;
 
     /** Difference between the longest and the shortest election timeout, as a fraction of the shortest. */

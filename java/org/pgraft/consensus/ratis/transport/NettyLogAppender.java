@@ -134,7 +134,7 @@ public final class NettyLogAppender extends LogAppenderBase {
         send();
     }
 
-    /** Sends a heartbeat now, unless a snapshot is sent. Never blocks. */
+    /** Sends a heartbeat now, unless a snapshot is sent. Waits only for the locks of the log. */
     void sendHeartbeat() {
         final Connection current = connection;
         if (current != null && mayBeShort(current)) {
@@ -187,6 +187,10 @@ public final class NettyLogAppender extends LogAppenderBase {
             } finally {
                 connection = null;
                 opened.end();
+            }
+            if (!opened.doubtful.isEmpty()) {
+                // A dead spare connection says nothing about the follower or its addresses.
+                continue;
             }
             reachable = opened.answered;
             attempt = opened.answered ? 0 : attempt + 1;
@@ -392,7 +396,8 @@ public final class NettyLogAppender extends LogAppenderBase {
 
         /** Keeps a connection that has worked until the end of the leadership, for the next one. */
         void end() {
-            if (!isRunning() && answered && isAlive() && unanswered.isEmpty() && silenceMillis() < SPARE_MILLIS) {
+            final boolean works = answered && isAlive() && unanswered.isEmpty() && silenceMillis() < SPARE_MILLIS;
+            if (works && !getServer().getInfo().isLeader()) {
                 transport.spares().put(getFollowerId(), address, channels);
             } else if (channels != null) {
                 channels.close();
@@ -403,10 +408,16 @@ public final class NettyLogAppender extends LogAppenderBase {
             return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - respondedAt);
         }
 
+        /** How much longer a spare connection may take to show that it works. */
+        private long patienceMillis() {
+            return doubtful.isEmpty()
+                    ? Long.MAX_VALUE
+                    : SPARE_MILLIS - TimeUnit.NANOSECONDS.toMillis(transport.nanos() - connectedNanos);
+        }
+
         boolean isAlive() {
-            final long usedMillis = TimeUnit.NANOSECONDS.toMillis(transport.nanos() - connectedNanos);
             return channels.isActive()
-                    && (doubtful.isEmpty() || usedMillis < SPARE_MILLIS)
+                    && patienceMillis() > 0
                     && silenceMillis()
                             < Math.max(
                                     SILENCE_MILLIS_MAX,
@@ -415,7 +426,7 @@ public final class NettyLogAppender extends LogAppenderBase {
 
         /** When {@link #isAlive} must be checked again, or a heartbeat is due. */
         long waitMillis() {
-            return Math.min(getHeartbeatWaitTimeMs(), doubtful.isEmpty() ? Long.MAX_VALUE : SPARE_MILLIS);
+            return Math.min(getHeartbeatWaitTimeMs(), patienceMillis());
         }
 
         /**
