@@ -86,6 +86,7 @@ public final class Prewarmer implements AutoCloseable {
     private long versionBeforeOrder;
 
     private long waitEndNanos;
+    private long orderNanos;
     private long lastVersion;
 
     /** Does nothing before {@link #setRate}. */
@@ -116,12 +117,15 @@ public final class Prewarmer implements AutoCloseable {
         if (target != successor) {
             successor = target;
             versionBeforeOrder = lastVersion;
+            orderNanos = now;
             waitEndNanos = pool.usedBytes() > SMALL_BYTES ? now + SWITCHOVER_NANOS : now;
         }
         lastVersion = version;
-        final boolean awaited = target == self && !isWarm(self);
+        // When the primary no longer waits, reads at full speed would delay the WAL of its last commits.
+        final boolean urgent = target == self && now - orderNanos < SWITCHOVER_NANOS;
+        final boolean awaited = urgent && !isWarm(self);
         if (running) {
-            if (primary != source || rate == 0 || (passAwaited ? target != self : awaited)) {
+            if (primary != source || rate == 0 || (passAwaited ? !urgent : awaited)) {
                 thread.interrupt();
             }
             return;

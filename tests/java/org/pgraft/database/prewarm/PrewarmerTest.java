@@ -11,6 +11,7 @@ import java.io.RandomAccessFile;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -120,6 +121,30 @@ final class PrewarmerTest {
         assertTrue(primary.awaits(2), "another order needs another check");
         now.addAndGet(Prewarmer.SWITCHOVER_NANOS);
         assertFalse(primary.awaits(2));
+    }
+
+    @Test
+    void when_the_switchover_no_longer_waits_then_the_target_ends_its_pass_without_pauses() throws Exception {
+        final CountDownLatch interrupted = new CountDownLatch(1);
+        final Prewarmer.Members slow = (node, request) -> {
+            try {
+                Thread.sleep(request.hasFirst() ? Long.MAX_VALUE : 0);
+            } catch (InterruptedException e) {
+                interrupted.countDown();
+                throw e;
+            }
+            return ask(node, request);
+        };
+        try (Prewarmer target = new Prewarmer(2, data, pool, slow, now::get)) {
+            target.setRate(1);
+            target.round(1, 2, 5, wal);
+            Await.until("the pass has begun", () -> polls.get() > 0);
+
+            now.addAndGet(Prewarmer.SWITCHOVER_NANOS);
+            target.round(1, 2, 5, wal);
+
+            Await.until("the pass has ended", () -> interrupted.getCount() == 0);
+        }
     }
 
     /** At the rate of this test, the regular pass would wait for days after its first read. */
