@@ -28,6 +28,7 @@
 
 #include "failover/background/checkpoint.h"
 #include "failover/restart/fallback.h"
+#include "failover/settings/config_files.h"
 #include "failover/settings/guard.h"
 #include "failover/restart/hand_over.h"
 #include "failover/restart/maintenance.h"
@@ -260,6 +261,7 @@ reload(void)
 	ConfigReloadPending = false;
 	pgraft_tls_reload_assume();
 	ProcessConfigFile(PGC_SIGHUP);
+	pgraft_config_reloaded();
 	if (pgraft_failover_enabled && hot_standby_feedback != feedback)
 		kill(PostmasterPid, SIGHUP);
 	pgraft_jvm_reload(pgraft_engine_settings());

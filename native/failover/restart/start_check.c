@@ -9,8 +9,8 @@
  * the data directory of a running server, so it gets a temporary one.  start_needs.c adds
  * what PostgreSQL finds out only later.  The script is packaging/installed/trial_start.
  *
- * A trial runs after a change of the files, before a restart, within a minute after a reload,
- * and every ten minutes.  The worker never blocks on it.  If a trial cannot run, the server may restart.
+ * A trial runs after a change of the files, before a restart, and once per minute.  The
+ * worker never blocks on it.  If a trial cannot run, the server may restart.
  *
  * Threads: the worker's main thread.  Locks: none.
  */
@@ -25,7 +25,6 @@
 
 #include "common/hashfn.h"
 #include "utils/guc.h"
-#include "utils/timestamp.h"
 
 #include "failover/restart/programs.h"
 #include "failover/restart/restart.h"
@@ -33,10 +32,7 @@
 #include "guc.h"
 #include "shmem/shared.h"
 
-#define INTERVAL_NS (600 * PGRAFT_NS_PER_S)
-
-/* The time after a reload, which often follows a change of other files, such as certificates. */
-#define RELOADED_NS (60 * PGRAFT_NS_PER_S)
+#define INTERVAL_NS (60 * PGRAFT_NS_PER_S)
 
 /* The interval after an error.  An operator can correct it without changing a configuration file. */
 #define RETRY_NS (5 * PGRAFT_NS_PER_S)
@@ -212,7 +208,7 @@ bool
 pgraft_start_check_round(bool restarting)
 {
 	int64 now = pgraft_boottime();
-	bool postponed = is_in_outage(now);
+	bool postponed = is_in_outage(now) && now < due_ns + PATIENCE_NS;
 
 	if (!restarting || restart_ns == 0)
 		restart_ns = restarting ? now : 0;
@@ -244,7 +240,6 @@ const char *
 pgraft_start_check(const ConfigVariable *settings)
 {
 	static uint64 last = 0;
-	static TimestampTz reloaded = 0;
 	struct stat rules = {0};
 	uint64 hash;
 
@@ -257,9 +252,6 @@ pgraft_start_check(const ConfigVariable *settings)
 	/* A worker that has restarted does not know what has changed.  Its engine starts first, because clients wait. */
 	if (last == 0 && pgraft_status()->worker_epoch > 1)
 		due_ns = pgraft_boottime() + RETRY_NS;
-	if (reloaded != PgReloadTime)
-		due_ns = Min(due_ns, pgraft_boottime() + RELOADED_NS);
-	reloaded = PgReloadTime;
 	last = hash;
 	return error[0] == '\0' ? NULL : error;
 }

@@ -10,7 +10,6 @@
 
 #include "utils/guc.h"
 #include "utils/memutils.h"
-#include "utils/timestamp.h"
 
 #include "failover/settings/config_files.h"
 #include "failover/settings/settings.h"
@@ -18,6 +17,8 @@
 
 /* Included files without settings are unknown, and a file server can have another clock. */
 #define KEEP_NS (10 * PGRAFT_NS_PER_S)
+
+static int64 kept_until_ns = 0;
 
 /* PostgreSQL logs each missing file of include_if_exists, although it is not an error. */
 static void
@@ -82,11 +83,9 @@ pgraft_config_current(ConfigVariable **settings, bool at_once)
 {
 	static MemoryContext context = NULL;
 	static ConfigVariable *kept;
-	static int64 kept_until_ns = 0;
-	static TimestampTz reloaded;
 	static time_t read_at;
 
-	if (at_once || pgraft_boottime() >= kept_until_ns || reloaded != PgReloadTime || have_changed(kept, read_at))
+	if (at_once || pgraft_boottime() >= kept_until_ns || have_changed(kept, read_at))
 	{
 		MemoryContext caller;
 
@@ -94,7 +93,6 @@ pgraft_config_current(ConfigVariable **settings, bool at_once)
 			context = AllocSetContextCreate(TopMemoryContext, "pgraft configuration", ALLOCSET_SMALL_SIZES);
 		kept_until_ns = 0;
 		MemoryContextReset(context);
-		reloaded = PgReloadTime;
 		read_at = time(NULL);
 		caller = MemoryContextSwitchTo(context);
 		if (pgraft_config_read(&kept))
@@ -103,6 +101,13 @@ pgraft_config_current(ConfigVariable **settings, bool at_once)
 	}
 	*settings = kept;
 	return kept_until_ns != 0;
+}
+
+/* Called for each reload.  PgReloadTime would not show one that has failed. */
+void
+pgraft_config_reloaded(void)
+{
+	kept_until_ns = 0;
 }
 
 /*

@@ -6,6 +6,7 @@
 
 extern bool pgraft_config_read(ConfigVariable **settings);
 extern bool pgraft_config_current(ConfigVariable **settings, bool at_once);
+extern void pgraft_config_reloaded(void);
 extern const char *pgraft_config_restore_command(void);
 
 #endif /* PGRAFT_CONFIG_FILES_H */
