@@ -19,7 +19,7 @@ record IdleDatabase(FailoverBench bench, FailoverCluster cluster) {
     private static final int SECONDS = 60;
 
     /** The time between two trial starts. */
-    private static final int TRIAL_SECONDS = 600;
+    private static final int TRIAL_SECONDS = 60;
 
     private static final int SWITCHOVERS = 4;
 
