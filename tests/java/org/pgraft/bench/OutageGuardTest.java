@@ -16,6 +16,7 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.JoinedCluster;
 import org.pgraft.harness.LogsOnFailure;
+import org.pgraft.harness.Machines;
 import org.pgraft.harness.MergedLog;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
@@ -59,6 +60,12 @@ final class OutageGuardTest {
             found = workDuringOutage(cause);
         }
         assertEquals(List.of(), found);
+
+        // A worker verifies its first certificate before it knows its log level.
+        TestNode standby = cluster.standbys().get(0);
+        String certificate = Machines.credentials(standby) + "/member.pem";
+        standby.host().run("sh", "-c", "echo >>\"$0\"", certificate).orFail("echo");
+        standby.reload();
         for (String work : WORK) {
             Await.until(
                     "\"" + work + "\" is logged at other times",
