@@ -32,7 +32,7 @@ final class SoakCurves {
     }
 
     private static final Measure OUTAGE = Measure.level("longest time without commits (s)", 0.5);
-    private static final Measure MEMORY = new Measure("memory of the worker (MB)", 1, 85);
+    private static final Measure MEMORY = new Measure("memory of the worker (MB)", 1, 70);
 
     /** The points (minute, value) of each line of each diagram. */
     private final Map<Measure, Map<String, List<double[]>>> curves = new LinkedHashMap<>();
