@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -137,8 +138,9 @@ final class SoakCurves {
             List<Double> values = points.stream().map(point -> point[1]).toList();
             String name = measure.name() + ", " + line;
             if (values.stream().anyMatch(value -> value > measure.limit())) {
-                problems.add(name + ": more than " + measure.limit());
-            } else if (values.size() < Growth.VALUES_MIN) {
+                problems.add(name + ": more than " + measure.limit() + ", up to " + Collections.max(values));
+            }
+            if (values.size() < Growth.VALUES_MIN) {
                 problems.add(name + ": too few values; raise MINUTES, or lower INTERVAL");
             } else if (Growth.continues(values, measure.tolerance())) {
                 problems.add(name + ": keeps growing, " + Growth.lowest(values));
