@@ -16,6 +16,7 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.PausedReceivers;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
@@ -24,6 +25,9 @@ import org.pgraft.harness.WaitingCommit;
 
 /** Situations in which PostgreSQL's replication alone would lose commits, have two primaries, or never recover. */
 final class ReplicationHazardsTest extends ReplicationHazardsFixture {
+    /** The worker checks the configuration files twice in this time. */
+    private static final long CHECKS_OF_FILES_MILLIS = 2_500;
+
     @Test
     void when_the_primary_is_shut_down_then_another_server_takes_over_and_nothing_diverges(FailoverCluster cluster)
             throws Exception {
@@ -217,6 +221,36 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         orderPostponedSwitchover(cluster, primary);
         assertEquals(primary, cluster.primary());
         primary.host().run("sed", "-i", "/^hots/d", rules).orFail("sed");
+        Await.until("another server takes over", () -> !cluster.primary().equals(primary));
+        cluster.awaitStreaming();
+    }
+
+    /** The directory is empty at first, as Debian's conf.d is. So no setting leads the worker to it. */
+    @Test
+    void when_a_file_with_an_error_appears_after_the_trial_start_then_the_switchover_waits(FailoverCluster cluster)
+            throws Exception {
+        TestNode primary = cluster.primary();
+        String directory = primary.host().directory() + "/conf.d";
+        primary.host().run("mkdir", "-p", directory).orFail("mkdir");
+        primary.set("include_dir", directory);
+        primary.reload();
+        String postponed = "This server would not start again";
+        long before = primary.logged(postponed);
+        PausedProcess checkpointer = PausedProcess.switchover(primary);
+        String waits = "SELECT detail LIKE '%waiting for a checkpoint' FROM pgraft.failover_status WHERE name = ?";
+        Await.until("the trial start has passed", () -> primary.truth(waits, primary.name()));
+
+        Thread.sleep(CHECKS_OF_FILES_MILLIS);
+        primary.write(directory + "/new.conf", "work_mem = 64 MB\n");
+        Thread.sleep(CHECKS_OF_FILES_MILLIS);
+        checkpointer.resume();
+        Await.until(
+                "the switchover is postponed or complete",
+                () -> primary.logged(postponed) > before || !primary.equals(cluster.primary()));
+        assertEquals(primary, cluster.primary());
+
+        primary.unset("include_dir");
+        primary.reload();
         Await.until("another server takes over", () -> !cluster.primary().equals(primary));
         cluster.awaitStreaming();
     }
