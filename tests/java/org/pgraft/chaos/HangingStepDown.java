@@ -53,11 +53,14 @@ record HangingStepDown(String name) implements Fault {
     public Injection inject(ChaosCluster cluster, Random random) throws Exception {
         TestNode leader = cluster.randomFollower(random);
         LongLeaseLeader.makeLeader(cluster, leader, LongLeaseLeader.LONG_TIMEOUT);
+        String thread = awaitOnlyThread(cluster.agent(leader));
         cluster.workload().readOnly(cluster.nodes());
         Thread.sleep(HEARTBEAT_MILLIS);
         long term = cluster.term();
         long worker = leader.worker();
-        suspend(cluster.agent(leader));
+        if (!cluster.agent(leader).suspend(thread)) {
+            throw new AssertionError("cannot suspend " + thread);
+        }
         List<NodeHost> others =
                 cluster.others(leader).stream().map(TestNode::host).toList();
         leader.host().dropFrom(others);
@@ -68,11 +71,13 @@ record HangingStepDown(String name) implements Fault {
         Await.until("the others elect a leader", () -> cluster.term() > term);
         acceptResponses(leader.host(), others);
         return new Injection() {
-            private boolean hung;
+            private boolean restarted;
+            private long lastTerm;
 
             @Override
             public void heal() throws Exception {
-                hung = leader.worker() == worker && leader.number("SELECT coalesce(pgraft_get_term(), 0)") == term;
+                restarted = leader.worker() != worker;
+                lastTerm = leader.number("SELECT coalesce(pgraft_get_term(), 0)");
                 cluster.workload().readOnly(List.of());
                 cluster.testCluster().heal();
                 leader.unset(LongLeaseLeader.TIMEOUT);
@@ -83,21 +88,23 @@ record HangingStepDown(String name) implements Fault {
 
             @Override
             public String verify() throws Exception {
-                Injection.require(hung, leader + " has stepped down or restarted");
+                Injection.require(!restarted, "the worker of " + leader + " has restarted");
+                Injection.require(lastTerm == term, leader + " has left term " + term + " for " + lastTerm);
                 return leader + " did not step down after term " + term + " and received only responses, now term "
                         + cluster.term();
             }
         };
     }
 
-    private static void suspend(JvmAgent agent) throws InterruptedException {
-        String thread = agent.threads().stream()
-                .filter(name -> name.endsWith(THREAD))
-                .findFirst()
-                .orElseThrow(() -> new AssertionError("no thread has a name that ends with " + THREAD));
-        if (!agent.suspend(thread)) {
-            throw new AssertionError("cannot suspend " + thread);
-        }
+    /** The thread of an earlier term has the same name, and ends only after an election timeout. */
+    private static String awaitOnlyThread(JvmAgent agent) throws InterruptedException {
+        return Await.value(
+                        "exactly one thread has a name that ends with " + THREAD,
+                        () -> agent.threads().stream()
+                                .filter(name -> name.endsWith(THREAD))
+                                .toList(),
+                        names -> names.size() == 1)
+                .get(0);
     }
 
     /** Lets packets pass on the connections that the host has opened to the peer ports of the others. */
