@@ -17,6 +17,9 @@ import org.pgraft.harness.TestNode;
  * thread cancels or terminates sessions that wait for standbys.
  */
 final class DatabaseWorkload {
+    /** The application name of sessions that prepare a fault. Their commits are not canceled. */
+    static final String SPARED = "fault";
+
     private static final int CLIENTS = 5;
     private static final int CANCEL_MILLIS = 100;
     private static final int JOIN_MILLIS = 20_000;
@@ -66,7 +69,8 @@ final class DatabaseWorkload {
                 while (!stopped) {
                     Thread.sleep(CANCEL_MILLIS);
                     session.run("SELECT " + (random.nextInt(5) == 0 ? "pg_terminate_backend" : "pg_cancel_backend")
-                            + "(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep' LIMIT 1");
+                            + "(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'"
+                            + " AND application_name <> '" + SPARED + "' LIMIT 1");
                 }
             } catch (SQLException e) {
                 // The primary has failed. Without a pause, the attempts would keep all servers busy.

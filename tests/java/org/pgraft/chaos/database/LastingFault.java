@@ -17,6 +17,7 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.IdleConnections;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Prometheus;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.StalledClient;
 import org.pgraft.harness.TestNode;
 
@@ -30,16 +31,20 @@ enum LastingFault {
     /** The primary has many dirty buffers. In half of the rounds, a checkpoint has filled the queue of its disk. */
     SATURATED_DISK((cluster, random) -> {
         TestNode primary = cluster.primary();
-        primary.rows("CREATE TABLE IF NOT EXISTS pages WITH (fillfactor = 10)"
-                + " AS SELECT n, ''::char(800) FROM generate_series(1, 2400) n");
-        primary.rows("CREATE INDEX IF NOT EXISTS even ON pages (n) WHERE n % 2 = 0");
-        primary.rows("CHECKPOINT");
-        // A sequential scan would use only a few buffers.
-        primary.rows("SET enable_seqscan = off; UPDATE pages SET n = n WHERE n % 2 = 0");
+        try (Session session = primary.connect()) {
+            session.run("SET application_name = '" + DatabaseWorkload.SPARED + "'");
+            session.run("CREATE TABLE IF NOT EXISTS pages WITH (fillfactor = 10)"
+                    + " AS SELECT n, ''::char(800) FROM generate_series(1, 2400) n");
+            session.run("CREATE INDEX IF NOT EXISTS even ON pages (n) WHERE n % 2 = 0");
+            session.run("CHECKPOINT");
+            // A sequential scan would use only a few buffers.
+            session.run("SET enable_seqscan = off; UPDATE pages SET n = n WHERE n % 2 = 0");
+        }
         CloudDisk disk = new CloudDisk(primary, 150);
         boolean checkpoint = random.nextBoolean();
         if (checkpoint) {
-            FaultSteps.inBackground(() -> primary.rows("CHECKPOINT"));
+            // Unlike the command CHECKPOINT, this writes at full speed.
+            FaultSteps.inBackground(() -> primary.rows("SELECT pg_backup_start('fault', true)"));
             Thread.sleep(random.nextInt(8_000));
         }
         return new Active(
