@@ -173,7 +173,7 @@ find_problem(bool standby, bool restarting)
 		PgraftServerProblem before = found;
 		const char *error = "";
 
-		/* A change of a file without settings is noticed late, which is harmless only without a restart. */
+		/* The cache notices new or empty files only after seconds.  A restart must not rely on it. */
 		found = find_config_problem(tried || restarting, &error);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)

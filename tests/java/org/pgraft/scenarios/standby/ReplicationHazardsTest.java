@@ -225,7 +225,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         cluster.awaitStreaming();
     }
 
-    /** The directory is empty at first, as Debian's conf.d is. So no setting leads the worker to it. */
+    /** The directory is empty at first, as Debian's conf.d is. So the worker does not watch it. */
     @Test
     void when_a_file_with_an_error_appears_after_the_trial_start_then_the_switchover_waits(FailoverCluster cluster)
             throws Exception {
