@@ -50,12 +50,23 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
-	panels check check-ci check-all check-release matrix coverage format lint analyze reference site demo demo-picture \
+	panels check check-release test-classes matrix coverage format lint analyze reference site demo demo-picture \
 	deb sbom chart kubernetes arm64 release reproducible soak clean headers help FORCE require-server require-jdk
 
-##@ Build and install
+##@ Start here
+
+demo: ## install what is missing; start three servers, and show a failover and a switchover
+	@scripts/demo
 
 all: $(TARGET)/pgraft.so ## build the extension, the engine and the program pgraft (default)
+
+check: ## install what is missing; run the most important tests, in 10 minutes
+	@tests/check
+
+format: | require-jdk ## format Java, C and the scripts
+	@tests/style --fix
+
+##@ Build and install
 
 # Rebuild everything if the version, the server, the JDK, libjvm or the flags have changed.
 $(TARGET)/configured: FORCE | require-server require-jdk
@@ -117,20 +128,24 @@ uninstall: ## undo install
 	$(PGXS_MAKE) uninstall
 	@for each in $(LINKS); do link='$(DESTDIR)$(prefix)'/$${each#*:}; [ -e "$$link" ] || rm -f "$$link"; done
 
-##@ Test
+##@ Run a part of the tests
 
-SELECTED = $(if $(TEST),-Dtest=$(TEST) -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
+SELECTED = $(if $(TEST),-Dtest='$(TEST)' -Dsurefire.failIfNoSpecifiedTests=true -DfailIfNoTests=true)
+# After "make test-classes", COMPILED=1 skips the build. Several runs can then use its files at the same time.
+RUN_TESTS = $(MAVEN) $(if $(COMPILED),surefire:)test
+
+test-classes: all
+	@$(MAVEN) test-compile
 
 # FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example '!slow'.
 unit: | require-jdk ## run the unit tests, except the simulations (TEST=Name, FORKS=2)
-	@$(MAVEN) test -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
+	@$(RUN_TESTS) -DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
 		-Dtest.groups='!simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true)
 
-# They have no timeouts, need the optimizing compiler, and can run next to other tests. Then COMPILED=1 keeps Maven
-# from the files that the other run reads.
+# They have no timeouts, need the optimizing compiler, and can run next to other tests.
 simulations: | require-jdk ## run the simulations of failover and of leases (TEST=Name)
-	@$(MAVEN) $(if $(COMPILED),surefire:)test -DtempDir=simulations -Dtest.options=-XX:+UseSerialGC \
+	@$(RUN_TESTS) -DtempDir=simulations -Dtest.options=-XX:+UseSerialGC \
 		-Dtest.groups='simulation$(if $(TAGS), & ($(TAGS)))' $(SELECTED)
 
 regress: all ## run the SQL tests on a temporary server
@@ -140,19 +155,21 @@ regress: all ## run the SQL tests on a temporary server
 installcheck: ## run the SQL tests on a running server that preloads pgraft
 	$(PGXS_MAKE) installcheck
 
-# FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example 'core'.
-# With TEST=MachinePagesTest, PAGE=upgrade,tls selects guides.
-it: all ## run the tests with several servers (TEST=Name, FORKS=2)
-	@tests/with_servers $(MAVEN) test -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
+# FORKS=2 runs two test classes in parallel. TAGS is an expression of JUnit tags, for example 'core'. SEED=n shuffles
+# the classes. With TEST=MachinePagesTest, PAGE=upgrade,tls selects guides.
+it: all ## run scenarios with several servers (TEST=Name or FOLDER=name, FORKS=2)
+	@tests/with_servers $(RUN_TESTS) -Dtest.groups='cluster$(if $(TAGS), & ($(TAGS)))' \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' \
 		-Dtest.excludedGroups=$(if $(TEST),,long) $(SELECTED) \
+		$(if $(FOLDER),-Dtest='org/pgraft/scenarios/$(FOLDER)/*Test') \
+		$(if $(SEED),-Dtest.order=random -Dsurefire.runOrder.random.seed=$(SEED)) \
 		$(if $(WRITE_DOCS),-Dpgraft.docs.write=true) $(if $(PAGE),-Dpgraft.docs.page=$(PAGE))
 
 # No other load may run on the machine.
 guard: all ## check the limits for speed and memory
-	@tests/with_servers $(MAVEN) test -Dtest.groups=guard -Dtest.excludedGroups=
+	@tests/with_servers $(RUN_TESTS) -Dtest.groups=guard -Dtest.excludedGroups=
 
-long: all ## run the long tests with several servers (TEST=Name, FORKS=2)
+long: all ## run the tests that take more than five minutes (TEST=Name, FORKS=2)
 	@tests/with_servers $(MAVEN) test -Dtest.groups='long$(if $(TAGS), & ($(TAGS)))' -Dtest.excludedGroups= \
 		-DforkCount=$(or $(FORKS),1) -Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
@@ -165,7 +182,7 @@ chaos: all ## inject random faults under load (SECONDS=600, SEED=n, FAULTS=name,
 
 soak: all ## run a cluster under load, and check that nothing keeps growing (MINUTES=90, INTERVAL=60)
 	@command -v gnuplot >/dev/null || { echo "make: gnuplot not found; install gnuplot-nox" >&2; exit 1; }
-	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} tests/with_servers $(MAVEN) test -Dtest.groups=soak \
+	@tests/with_servers $(MAVEN) test -Dtest.groups=soak \
 		-Dtest.excludedGroups= -Dtest.options='$(LIGHT_JVM)' \
 		$(if $(MINUTES),-Dpgraft.soak.minutes=$(MINUTES)) $(if $(INTERVAL),-Dpgraft.soak.interval=$(INTERVAL))
 
@@ -203,19 +220,9 @@ kubernetes: all ## test the Helm chart on a Kubernetes with one node (TEST=Name)
 		-Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
 panels: all ## create the picture of the dashboard for docs/reference/metrics.md
-	@PGRAFT_TEST_BACKEND=$${PGRAFT_TEST_BACKEND:-processes} tests/with_servers $(MAVEN) test \
-		-Dtest.groups=panels -Dtest.excludedGroups=
+	@tests/with_servers $(MAVEN) test -Dtest.groups=panels -Dtest.excludedGroups=
 
-check: ## install what is missing; run the most important tests, in 10 minutes
-	@tests/check
-
-check-ci: ## the same, all unit tests and simulations, a scenario for each mechanism, guard, and FauxDB
-	@tests/check --ci
-
-check-all: ## the same, and all other scenarios that are not long
-	@tests/check --all
-
-check-release: ## the additional tests before a release, such as long, matrix and chaos, and its files; several hours
+check-release: ## run all tests, and build the files of a release; many hours
 	@tests/check --release
 
 headers: all ## compile the C code for each version of PostgreSQL whose headers are available
@@ -231,8 +238,7 @@ arm64: ## build for arm64, and run the SQL tests and a failover under QEMU
 coverage: ## run the tests of "make check", and report the executed lines of Java and C
 	@tests/coverage/run
 
-format: | require-jdk ## format Java, C and the scripts
-	@tests/style --fix
+##@ Check the sources
 
 analyze: | require-server require-jdk ## run the static analysis of Java and C
 	@tests/analyze
@@ -244,7 +250,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 		$(addprefix packaging/container/,entrypoint first-start health pooler *.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
-		tests/newer/package \
+		tests/newer/package tests/postgres17 tests/shares tests/matrix/other_releases.sh \
 		$(addprefix tests/,analyze check hardening style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/arm64/inside packaging/release/build packaging/release/debs \
@@ -287,9 +293,6 @@ demo-picture: ## record the demo as the picture in README.md
 	@scripts/demo_picture
 
 ##@ Other
-
-demo: ## start three servers on this machine and show a failover and a switchover
-	@scripts/demo
 
 clean: ## delete all build results
 	rm -rf target

@@ -80,6 +80,7 @@
 
     <!-- which tests run; targets of the Makefile such as "it" and "chaos" pick others -->
     <test.groups/>
+    <test.order>alphabetical</test.order>
     <test.excludedGroups>cluster,guard,chaos,soak,mutations,bench,panels,kubernetes</test.excludedGroups>
     <!-- With one, Java before 25 starts a thread for each asynchronous call. Many calls of the tests wait. -->
     <test.parallelism>1</test.parallelism>
@@ -331,8 +332,8 @@
           <excludedGroups>${test.excludedGroups}</excludedGroups>
           <trimStackTrace>false</trimStackTrace>
           <!-- By default, the order depends on the file system, and a long class can run last, alone. -->
-          <runOrder>alphabetical</runOrder>
-          <!-- BackendKind is an extension. Classes that mostly wait ask for parallel execution. -->
+          <runOrder>${test.order}</runOrder>
+          <!-- RunningTest is an extension. Classes that mostly wait ask for parallel execution. -->
           <properties>
             <configurationParameters>
               junit.jupiter.extensions.autodetection.enabled = true

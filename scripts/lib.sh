@@ -120,3 +120,13 @@ stage() {
 			die "this PostgreSQL loads $path/$part, which is not the current build; run \"make install\" first"
 	done
 }
+
+# prepare_data BINDIR DIR: creates the data directory that the servers of tests copy. The tests keep further ones, with
+# other system identifiers, in DIR.separate.
+prepare_data() {
+	local user
+	user=$(server_user) || return
+	install -d -o "$user" "$2.separate" "$2.new" || return
+	as_user "$user" "$1/initdb" -D "$2.new" -U postgres -E UTF8 --no-locale --no-sync -A trust >/dev/null || return
+	mv "$2.new" "$2"
+}

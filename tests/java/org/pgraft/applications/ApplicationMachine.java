@@ -1,13 +1,10 @@
 package org.pgraft.applications;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.UUID;
-import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.NodeHost;
@@ -44,9 +41,8 @@ final class ApplicationMachine implements AutoCloseable {
                 .orFail("docker run");
     }
 
-    /** Builds the image, and returns its name. Skips the test if the servers do not run in containers. */
+    /** Builds the image, and returns its name. */
     static String image() {
-        assumeTrue(BackendKind.current() == BackendKind.CONTAINERS, "the applications need Debian 13");
         return Command.run(
                         List.of(Path.of("tests/applications/build")
                                 .toAbsolutePath()

@@ -28,6 +28,7 @@ import org.pgraft.scenarios.ClusterTest;
  */
 @Tag("long")
 @Timeout(value = 45, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // builds an image
+@Tag("containers")
 final class ApplicationsTest extends ClusterTest {
     private static final String GUIDE = "connect-applications.md";
     private static final String REDMINE = "/usr/share/redmine";

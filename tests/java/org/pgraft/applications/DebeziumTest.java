@@ -27,6 +27,7 @@ import org.pgraft.scenarios.ClusterTest;
 /** Debezium reaches the primary through HAProxy. Both have the configuration from the guides. */
 @Tag("long")
 @Timeout(value = 45, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // builds an image
+@Tag("containers")
 final class DebeziumTest extends ClusterTest {
     private static final String GUIDE = "logical-replication.md";
     private static final String PROXY_GUIDE = "load-balancers.md";

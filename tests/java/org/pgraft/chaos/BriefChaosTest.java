@@ -9,6 +9,7 @@ import org.pgraft.harness.LogsOnFailure;
 
 /** A short version of "make chaos" that is part of the normal test run. */
 @Tag("cluster")
+@Tag("timing") // the faults must outlast the timeouts, and the recovery has a time limit
 @Timeout(value = 8, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 @Tag("ci")

@@ -10,7 +10,7 @@ final class Commands {
     static final Set<String> TYPED = Set.of("sh", "console", "psql", "sql");
 
     /** Languages of other blocks. {@link DocumentedSqlTest} checks settings. */
-    static final Set<String> OTHERS = Set.of("conf", "js", "json", "properties", "python", "text", "yaml");
+    static final Set<String> OTHERS = Set.of("conf", "java", "js", "json", "properties", "python", "text", "yaml");
 
     private Commands() {}
 

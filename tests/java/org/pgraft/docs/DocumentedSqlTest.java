@@ -29,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
+import org.pgraft.harness.Timeouts;
 
 /**
  * Checks the SQL in the documentation with a server. Statements are prepared but not executed; {@link SqlPagesTest} and
@@ -58,7 +59,10 @@ final class DocumentedSqlTest {
 
     @BeforeAll
     static void startServer() throws Exception {
-        cluster = TestCluster.started(1);
+        cluster = TestCluster.prepared(1, Map.of());
+        // The tests compare the defaults with the pages.
+        Timeouts.GENEROUS.keySet().forEach(cluster.node(1)::unset);
+        cluster.bootstrap();
         session = cluster.node(1).connect();
         // Session uses the simple query protocol, which cannot describe statements.
         describing = DriverManager.getConnection(

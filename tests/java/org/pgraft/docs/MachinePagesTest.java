@@ -18,8 +18,6 @@ import org.junit.jupiter.params.provider.MethodSource;
  * machines, on which tests/docs/servers creates the servers.
  */
 @Tag("cluster")
-@Tag("long")
-@Tag("processes")
 @Timeout(value = 9, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class MachinePagesTest {
     /** This test executes all commands of these pages. */

@@ -40,6 +40,7 @@ final class MechanismsTest {
             for (Method test : tests) {
                 List<String> tags = Stream.concat(tags(scenarios), tags(test)).toList();
                 assertFalse(tags.contains("long"), "a long test: " + test.getName());
+                assertFalse(tags.contains("containers"), "runs only with the packages: " + test.getName());
                 assertTrue(tags.contains("core") || tags.contains("ci"), "not run by .ci/run: " + test.getName());
             }
         }

@@ -12,8 +12,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Executes every terminal block of the tutorial pages on the machine in its prompt, and compares the output. */
 @Tag("cluster")
-@Tag("long")
-@Tag("processes")
 @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 final class TutorialTest {
     /** This test executes all commands of these pages. */

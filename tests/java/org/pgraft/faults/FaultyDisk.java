@@ -52,6 +52,7 @@ public final class FaultyDisk {
 
     /** @param root the directory that is on the disk; pgraft's directory next to it is included */
     private FaultyDisk(TestNode node, String root) {
+        node.expectFailure();
         this.node = node;
         this.root = root;
         this.directory = node.host().directory() + "/disk";

@@ -18,6 +18,7 @@ public final class JvmAgent {
     private final String directory;
 
     private JvmAgent(TestNode node) {
+        node.expectFailure();
         this.node = node;
         this.directory = node.host().directory() + "/agent";
     }

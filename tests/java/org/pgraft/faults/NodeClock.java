@@ -46,6 +46,7 @@ public final class NodeClock {
     private int wallOffsets;
 
     private NodeClock(TestNode node) {
+        node.expectFailure();
         this.node = node;
         this.file = node.host().directory() + "/clocks";
     }

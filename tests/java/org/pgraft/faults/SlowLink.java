@@ -18,6 +18,7 @@ public final class SlowLink {
     private final String file;
 
     private SlowLink(TestNode node) {
+        node.expectFailure();
         this.node = node;
         this.file = node.host().directory() + "/link";
     }

@@ -11,8 +11,15 @@ import java.nio.file.Path;
 public record Build(String binaries, Path disk) {
     /** The unmodified build. The system property {@code pgraft.test.bindir} is its location. */
     public static Build plain() {
-        boolean inContainers = BackendKind.current() == BackendKind.CONTAINERS;
-        return new Build(
-                inContainers ? "" : System.getProperty("pgraft.test.bindir", ""), Path.of("tests/faults/disk"));
+        return new Build(plainBinaries(), Path.of("tests/faults/disk"));
+    }
+
+    private static String plainBinaries() {
+        if (BackendKind.current() == BackendKind.CONTAINERS) {
+            return "";
+        }
+        return Postgres17.isNeeded()
+                ? Postgres17.directory().orElseThrow() + "/bin"
+                : System.getProperty("pgraft.test.bindir", "");
     }
 }

@@ -1,9 +1,12 @@
 package org.pgraft.harness;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import com.github.dockerjava.api.DockerClient;
 import com.github.dockerjava.api.exception.ConflictException;
 import com.github.dockerjava.api.exception.NotFoundException;
 import com.github.dockerjava.api.model.Container;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,8 +14,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * Runs each node in a Docker container with its own IP address. The system property {@code pgraft.test.image} is the
- * name of the image, which tests/container/build creates.
+ * Runs each node in a Docker container with its own IP address. tests/container/build creates their image.
  *
  * <p>Containers and networks have a label that identifies the process that created them. The first backend of a run
  * removes those of processes that no longer exist. Each container also stops automatically after six hours.
@@ -27,18 +29,38 @@ public final class ContainerBackend implements Backend {
     /** Contains everything that the servers write, except temporary files. */
     private static final String DIRECTORY = "/srv/pgraft";
 
+    private static final long BUILD_SECONDS = 3600;
+
     private static boolean cleaned;
 
-    private final String image = System.getProperty("pgraft.test.image", "");
+    /** Null until a test needs it. Guarded by the class. */
+    private static String builtImage;
+
+    private final String image = requireImage();
     private final ContainerNetwork network;
     private final AtomicBoolean closed = new AtomicBoolean();
 
     ContainerBackend() {
-        if (image.isEmpty()) {
-            throw new IllegalStateException("the system property pgraft.test.image is not set (use \"make it\")");
-        }
         removeAbandoned(DockerClientFactory.instance().client());
         network = ContainerNetwork.open(image);
+    }
+
+    /** Returns the image, and builds it if the sources have changed. Skips the test without Docker. */
+    static synchronized String requireImage() {
+        if (builtImage == null) {
+            assumeTrue(Command.run(List.of("sh", "-c", "docker info")).status() == 0, "needs Docker");
+            builtImage = Optional.ofNullable(System.getenv("PGRAFT_TEST_IMAGE")).orElseGet(() -> {
+                String script =
+                        Path.of("tests/container/build").toAbsolutePath().toString();
+                // Progress messages come before the name.
+                return Command.run(List.of(script), BUILD_SECONDS)
+                        .orFail(script)
+                        .text()
+                        .strip()
+                        .replaceFirst("(?s).*\n", "");
+            });
+        }
+        return builtImage;
     }
 
     @Override

@@ -13,7 +13,7 @@ record ControlGroup(Path directory) {
     /** The reason why a controller cannot be used; empty if it can. */
     static Optional<String> obstacle(String controller) {
         if (BackendKind.current() == BackendKind.CONTAINERS) {
-            return Optional.of("limits need PGRAFT_TEST_BACKEND=processes");
+            return Optional.of("limits need servers that run as processes");
         }
         return Files.isWritable(ROOT.resolve(controller).resolve("cgroup.procs"))
                 ? Optional.empty()
@@ -22,6 +22,7 @@ record ControlGroup(Path directory) {
 
     /** Creates a group below that of the test, which the server has inherited. */
     static ControlGroup create(String controller, TestNode node) throws IOException {
+        node.expectFailure();
         String own = Files.readAllLines(Path.of("/proc/self/cgroup")).stream()
                 .map(line -> line.split(":", 3))
                 .filter(fields -> List.of(fields[1].split(",")).contains(controller))

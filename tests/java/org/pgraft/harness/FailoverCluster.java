@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Properties;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -70,8 +69,7 @@ public class FailoverCluster {
     void startFirstTime() throws Exception {
         startAll();
         awaitStreaming();
-        // The leadership moves to the new primary now. On a busy machine, that can cost it its lease.
-        Await.accepted("the extension exists", () -> primary().rows("CREATE EXTENSION IF NOT EXISTS pgraft"));
+        primary().rows("CREATE EXTENSION IF NOT EXISTS pgraft");
     }
 
     /** Creates the servers without starting them. */
@@ -87,7 +85,7 @@ public class FailoverCluster {
         List<String> templates = new ArrayList<>();
         TestCluster servers = TestCluster.prepared(size, all, build, node -> {
             if (data == Data.SEPARATE) {
-                node.init(List.of());
+                node.initSeparately();
                 return;
             }
             // the nodes are created in parallel; the first one becomes the template, unless there is one already
@@ -106,7 +104,7 @@ public class FailoverCluster {
     }
 
     private void initialize(TestNode node) {
-        node.init(List.of());
+        node.initSeparately();
         cluster.installCredentials(node);
     }
 
@@ -177,12 +175,10 @@ public class FailoverCluster {
         return cluster.others(primary());
     }
 
-    /**
-     * Waits until a server admits clients as the primary, and returns a session of it. On a busy machine, a primary can
-     * lose its lease for a moment without any fault. Such a refusal is printed.
-     */
-    public Session awaitSession() throws InterruptedException {
-        return Await.accepted("the primary admits a client", this::connect);
+    /** Waits until a server admits clients as the primary, and returns a session of it. */
+    public Session awaitSession() throws InterruptedException, SQLException {
+        primary();
+        return connect();
     }
 
     /** Connects to the primary with the addresses of all servers, as applications do. Fails if there is none. */
@@ -217,24 +213,19 @@ public class FailoverCluster {
         Await.until(target + " is the primary", () -> primary().name().equals(target));
     }
 
-    /**
-     * Makes a server the primary. On a busy machine, another one can take over, for example because the new primary
-     * loses its lease. So the order is repeated if necessary, as operators do.
-     */
-    public void makePrimary(TestNode target) throws InterruptedException {
-        Predicate<List<List<String>>> elected = elections -> elections.get(0).contains(target.name());
+    /** Makes a server the primary, with one order, as soon as it can take over. */
+    public void makePrimary(TestNode target) throws Exception {
+        TestNode primary = primary();
+        if (primary == target) {
+            return;
+        }
+        Await.until(target + " can take over", () -> primary.truth("""
+            SELECT state = 'streaming' AND (synchronous OR current_setting('pgraft.durability') = 'async')
+            FROM pgraft.failover_status WHERE name = ?
+            """, target.name()));
+        primary.rows("SELECT pgraft_switchover(?)", target.name());
         Await.value(
-                target + " is the primary",
-                () -> {
-                    List<List<String>> elections = elections();
-                    if (!elected.test(elections)) {
-                        try (Session session = connect()) {
-                            session.run("SELECT pgraft_switchover(?)", target.name());
-                        }
-                    }
-                    return elections;
-                },
-                elected);
+                target + " is the primary", this::elections, last -> last.get(0).contains(target.name()));
     }
 
     /** Winner, reason and time of the last elections, the latest first. {@link Await} shows them if it times out. */

@@ -1,6 +1,5 @@
 package org.pgraft.harness;
 
-import java.util.List;
 import java.util.Map;
 
 /** A cluster that is formed as users do it: with {@code pgraft init} on one machine, and {@code join} on the others. */
@@ -20,7 +19,7 @@ public final class JoinedCluster extends FailoverCluster {
     public static FailoverCluster installed(int size, Map<String, String> settings) throws Exception {
         TestCluster cluster = TestCluster.empty();
         try {
-            for (TestNode node : cluster.createNodes(size, created -> created.init(List.of()))) {
+            for (TestNode node : cluster.createNodes(size, TestNode::initSeparately)) {
                 settings.forEach(node::set);
             }
         } catch (Exception | Error e) {

@@ -23,11 +23,15 @@ public final class LogsOnFailure implements TestExecutionExceptionHandler {
         throw failure;
     }
 
-    static void save(ExtensionContext context) throws IOException {
-        String test = context.getRequiredTestClass().getSimpleName() + "."
+    static String name(ExtensionContext context) {
+        return context.getRequiredTestClass().getSimpleName() + "."
                 + context.getRequiredTestMethod().getName();
+    }
+
+    static void save(ExtensionContext context) throws IOException {
+        String test = name(context);
         Path directory = Path.of(System.getProperty("pgraft.test.logs", "target/cluster-logs"), test);
-        for (TestCluster cluster : OpenClusters.all()) {
+        for (TestCluster cluster : OpenClusters.inUse()) {
             save(cluster, directory);
             System.out.println(test + " failed; server logs: " + directory);
             System.out.println(cluster.logs(SHOWN_LINES));

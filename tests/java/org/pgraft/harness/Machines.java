@@ -54,7 +54,7 @@ public final class Machines {
         node.host()
                 .run("rm", "-rf", node.data(), node.engineData(), credentials(node))
                 .orFail("rm");
-        node.init(List.of());
+        node.initSeparately();
         node.set("listen_addresses", "");
         TestCluster.startPlain(node);
     }

@@ -48,12 +48,16 @@ public interface NodeHost {
 
     /** Runs iptables as root in the network of this host. */
     default Output firewall(String... arguments) {
+        if (Stream.of("-A", "-I").anyMatch(List.of(arguments)::contains)) {
+            Elections.noteNetworkFault();
+        }
         return network(
                 "iptables", Stream.concat(Stream.of("-w"), Stream.of(arguments)).toArray(String[]::new));
     }
 
     /** Runs ss as root in the network of this host. */
     default Output sockets(String... arguments) {
+        Elections.noteFault(this);
         return network("ss", arguments);
     }
 

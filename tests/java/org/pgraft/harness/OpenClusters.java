@@ -1,6 +1,5 @@
 package org.pgraft.harness;
 
-import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -22,7 +21,8 @@ final class OpenClusters {
         OPEN.remove(cluster);
     }
 
-    static List<TestCluster> all() {
-        return Collections.unmodifiableList(OPEN);
+    /** Those of the running test. */
+    static List<TestCluster> inUse() {
+        return OPEN.stream().filter(cluster -> !ClusterPool.isIdle(cluster)).toList();
     }
 }

@@ -162,7 +162,7 @@ public final class TestCluster implements AutoCloseable {
 
     /** Adds and starts a node as after the installation of the packages. */
     TestNode addPlainNode() throws Exception {
-        TestNode node = createNodes(1, created -> created.init(List.of())).get(0);
+        TestNode node = createNodes(1, TestNode::initSeparately).get(0);
         startPlain(node);
         return node;
     }

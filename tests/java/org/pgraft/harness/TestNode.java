@@ -98,12 +98,22 @@ public final class TestNode {
 
     /** An initialized data directory. Copying it takes a tenth of the time of initdb. */
     static String initialized() {
-        return BackendKind.current() == BackendKind.CONTAINERS
-                ? "/var/lib/postgresql/initialized"
-                : System.getProperty("pgraft.test.initialized");
+        if (BackendKind.current() == BackendKind.CONTAINERS) {
+            return "/var/lib/postgresql/initialized";
+        }
+        return (Postgres17.isNeeded() ? Postgres17.directory().orElseThrow() : System.getProperty("pgraft.test.work"))
+                + "/initialized";
     }
 
-    /** Creates the data directory as a copy of the first of these directories that exists, or with initdb. */
+    /** Creates a data directory with a system identifier that no other server of this test has. */
+    void initSeparately() {
+        init(List.of(initialized() + ".separate/" + RunningTest.nextNumber()));
+    }
+
+    /**
+     * Creates the data directory as a copy of the first of these directories that exists. Otherwise initdb creates it,
+     * and a copy becomes the last of them, for later tests.
+     */
     void init(List<String> templates) {
         List<String> command = new ArrayList<>(List.of("sh", "-ec", """
             programs=$1 data=$2
@@ -111,7 +121,13 @@ public final class TestNode {
             for template; do
               [ -d "$data" ] || [ ! -d "$template" ] || cp -a "$template" "$data"
             done
-            [ -d "$data" ] || "$programs/initdb" -D "$data" -U postgres -E UTF8 --no-locale --no-sync -A trust
+            if [ ! -d "$data" ]; then
+              "$programs/initdb" -D "$data" -U postgres -E UTF8 --no-locale --no-sync -A trust
+              if [ -d "${template%/*}" ]; then
+                cp -a "$data" "$template.$$"
+                mv -T "$template.$$" "$template" || rm -r "$template.$$"
+              fi
+            fi
             echo 'host all,replication all all trust' >> "$data/pg_hba.conf"
             echo "include 'test.conf'" >> "$data/postgresql.conf"
             """, "sh", host.binaries(), data));
@@ -124,9 +140,11 @@ public final class TestNode {
         set("max_connections", "100");
         set("shared_buffers", "16MB");
         set("log_line_prefix", "%m [%p] ");
+        set("log_timezone", "UTC");
         // PostgreSQL's own data need not survive a crash; the engine still calls fsync
         settings.putIfAbsent("fsync", "off");
         set("shared_preload_libraries", "pgraft");
+        Timeouts.current().forEach(settings::putIfAbsent);
 
         // the test network is private
         set("pgraft.allow_insecure", "on");
@@ -268,8 +286,22 @@ public final class TestNode {
         launcher = List.copyOf(command);
     }
 
+    /** Everything that the test has chosen for the next start. */
+    String describeNextStart() {
+        return List.of(binaries, launcher, environment, settings).toString();
+    }
+
+    /**
+     * Says that the test is going to harm this server, so the cluster may replace it as the primary. Methods that stop
+     * servers or send signals do this themselves. See {@link Elections}.
+     */
+    public void expectFailure() {
+        Elections.noteFault(host);
+    }
+
     /** Stops the server. The mode is fast, immediate or smart. */
     public void stop(String mode) {
+        expectFailure();
         host.run(host.binaries() + "/pg_ctl", "-D", data, "-m", mode, "-w", "-t", "60", "-s", "stop")
                 .orFail("pg_ctl stop");
     }
@@ -284,6 +316,7 @@ public final class TestNode {
      * PID of the postmaster is free, that is, when its parent has reaped it.
      */
     public void kill() {
+        expectFailure();
         host.run(
                         "sh",
                         "-c",
@@ -308,7 +341,14 @@ public final class TestNode {
 
     /** Sends a signal to a process on the host. */
     public void signal(long pid, String signal) {
+        noteSignal(signal);
         host.run("kill", "-" + signal, Long.toString(pid)).orFail("kill -" + signal);
+    }
+
+    private void noteSignal(String signal) {
+        if (!signal.equals("CONT") && !signal.equals("HUP")) {
+            expectFailure();
+        }
     }
 
     /** PID of the worker. */
@@ -336,6 +376,7 @@ public final class TestNode {
 
     /** Sends a signal to all processes of the node, also to programs that run while the server restarts in place. */
     public void signalAll(String signal) {
+        noteSignal(signal);
         // repeated, because processes may have started meanwhile
         host.run("sh", "-c", """
             for i in 1 2 3; do
@@ -350,6 +391,7 @@ public final class TestNode {
      * pause.
      */
     public void pauseFor(Duration length) {
+        expectFailure();
         host.run("sh", "-c", """
             pids=$(find /proc/[0-9]*/cwd \\( -lname "$1" -o -lname "$1/*" \\) 2>/dev/null | cut -d / -f 3)
             [ -n "$pids" ] || exit 1
@@ -384,6 +426,10 @@ public final class TestNode {
     /** Number of lines in the server log that contain a text. */
     public long logged(String text) {
         return log().lines().filter(line -> line.contains(text)).count();
+    }
+
+    void emptyLog() {
+        host.run("truncate", "--size=0", log).orFail("truncate");
     }
 
     /** Complete server log. */

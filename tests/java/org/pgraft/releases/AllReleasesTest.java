@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 /** One cluster goes through all releases, with the features that an upgrade must keep. */
 @Tag("cluster")
 @Tag("long")
-@Tag("alone") // next to another test, an upgrade can take longer than the pooler lets clients wait
+@Tag("timing") // next to another test, an upgrade can take longer than the pooler lets clients wait
 final class AllReleasesTest extends ReleasesFixture {
     private static final String PGBACKREST = "sudo -u postgres pgbackrest --stanza=main ";
 

@@ -16,18 +16,18 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.TestInfo;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Owner;
 import org.pgraft.harness.Tool;
 
 /** Three members, and a machine with the pooler and an application. */
+@Tag("containers")
 abstract class ReleasesFixture {
     private static final long BUILD_SECONDS = 3600;
     private static final Duration PATIENCE = Duration.ofMinutes(4);
@@ -73,7 +73,6 @@ abstract class ReleasesFixture {
 
     @BeforeAll
     static void build() {
-        Assumptions.assumeTrue(BackendKind.current() == BackendKind.CONTAINERS, "the machines are containers");
         image = Optional.ofNullable(System.getenv("PGRAFT_TEST_RELEASES_IMAGE"))
                 .orElseGet(() -> Command.run(
                                 List.of(Path.of("tests/releases/build")

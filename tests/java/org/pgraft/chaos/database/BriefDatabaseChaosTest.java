@@ -10,7 +10,7 @@ import org.pgraft.harness.LogsOnFailure;
 
 /** About two minutes of {@link DatabaseChaosTest}, with the same faults in each run. */
 @Tag("cluster")
-@Tag("alone") // its clients would take the CPU from the servers of another test
+@Tag("timing") // the faults must outlast the timeouts, and the recovery has a time limit
 @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 @Tag("ci")

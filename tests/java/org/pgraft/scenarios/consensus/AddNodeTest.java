@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LeaseInterval;
@@ -20,7 +19,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** A new node catches up before it votes. Writes continue if the new node fails meanwhile. */
-@Tag("long")
 final class AddNodeTest extends ClusterTest {
     /** Size of the store, in values of 1 MB. Large enough that catching up takes a while. */
     private static final int STORED_MEGABYTES = 100;

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
@@ -34,7 +33,6 @@ final class ClusterInitTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // InterruptedInitTest interrupts the init at each step
     void when_all_servers_crash_during_cluster_init_then_the_next_start_completes_it() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         for (int millis : CRASH_MILLIS) {
@@ -47,13 +45,11 @@ final class ClusterInitTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_workers_are_killed_during_cluster_init_then_it_is_completed() throws Exception {
         killAtSteps(3);
     }
 
     @Test
-    @Tag("long")
     void when_one_worker_is_killed_during_cluster_init_then_it_is_completed() throws Exception {
         killAtSteps(1);
     }

@@ -16,7 +16,6 @@ import org.pgraft.scenarios.ClusterTest;
 /** No acknowledged write is lost when postmasters are killed or restarted. */
 final class CrashTest extends ClusterTest {
     @Test
-    @Tag("long")
     void when_the_leader_is_killed_then_the_next_leader_has_all_data() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode killed = cluster.leader();
@@ -39,7 +38,6 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_follower_is_killed_then_it_catches_up_after_its_restart() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode killed = cluster.follower();
@@ -54,7 +52,6 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_nodes_are_killed_at_once_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = cluster(3);
         Load load = Load.during(cluster.nodes(), 6, running -> {
@@ -73,7 +70,6 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // BriefChaosTest also kills a node under load
     void when_nodes_are_killed_and_restarted_under_load_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = cluster(3);
         Load load = Load.during(cluster.nodes(), 6, running -> {
@@ -133,7 +129,6 @@ final class CrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // SandboxTest also restarts all nodes
     void when_all_nodes_stop_normally_then_all_data_is_there_after_the_restart() throws Exception {
         TestCluster cluster = cluster(3);
         cluster.node(1).put("key", "value");

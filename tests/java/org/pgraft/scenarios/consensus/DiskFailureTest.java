@@ -9,7 +9,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
@@ -30,7 +29,6 @@ final class DiskFailureTest extends ClusterTest {
     private static final String FAILS = "fails";
 
     @Test
-    @Tag("long")
     void when_a_disk_is_full_under_load_then_the_node_recovers_once_there_is_space() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "300")));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -75,7 +73,6 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_disk_writes_fail_under_load_then_the_node_recovers_once_they_succeed() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "300")));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -99,7 +96,6 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // DurableVotesTest checks that such a node sends no vote
     void when_a_term_cannot_be_written_then_the_node_reports_it_and_recovers() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -112,7 +108,6 @@ final class DiskFailureTest extends ClusterTest {
 
     /** Ratis replaces its file even if writing failed, which leaves an empty file. */
     @Test
-    @Tag("long")
     void when_term_and_configuration_files_are_left_empty_then_the_node_recovers_them() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -131,7 +126,6 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_snapshot_checksum_cannot_be_written_then_the_next_snapshot_succeeds() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -153,7 +147,6 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_log_fsyncs_failed_on_all_nodes_then_a_power_cut_loses_no_acknowledged_write() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));
         Map<TestNode, FaultyDisk> disks = start(cluster);
@@ -180,7 +173,6 @@ final class DiskFailureTest extends ClusterTest {
     }
 
     @Test
-    @Tag("processes")
     void when_the_file_system_is_full_then_sessions_can_read_and_the_node_recovers() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "200")));
         TestNode node = cluster.node(3);

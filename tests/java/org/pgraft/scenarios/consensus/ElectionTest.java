@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -44,13 +43,11 @@ final class ElectionTest extends ClusterTest {
 
     @ParameterizedTest
     @ValueSource(ints = {5, 7})
-    @Tag("long") // the size of the cluster rarely matters
     void when_many_nodes_start_then_they_agree_on_one_leader(int size) throws Exception {
         when_nodes_start_then_they_agree_on_one_leader(size);
     }
 
     @Test
-    @Tag("long") // ReconfigurationTest transfers the leadership under load
     void when_leadership_is_transferred_then_the_given_node_leads() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode old = cluster.leader();
@@ -68,7 +65,6 @@ final class ElectionTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // CrashTest restarts the leader under load
     void when_the_leader_stops_normally_then_another_node_leads() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode old = cluster.leader();

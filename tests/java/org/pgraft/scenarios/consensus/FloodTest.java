@@ -11,7 +11,6 @@ import java.net.URI;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -23,7 +22,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Unauthenticated clients open idle connections to the ports of the servers. */
-@Tag("long") // MetricsFloodTest and PeerPortTest check the limits of the ports
 final class FloodTest extends ClusterTest {
     /**
      * The file descriptor limit of each server. The floods of the metrics port and of the peer port have more

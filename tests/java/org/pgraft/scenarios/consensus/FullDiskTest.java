@@ -3,7 +3,6 @@ package org.pgraft.scenarios.consensus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -11,15 +10,14 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
-import org.pgraft.harness.SharedFailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The disks of servers are full for a while. When there is space again, the cluster recovers by itself. */
-@Tag("processes")
 final class FullDiskTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     private static void script(TestNode node, String text) {
         node.host().run("sh", "-c", text, "sh", node.data(), disk(node)).orFail(text);
@@ -54,7 +52,6 @@ final class FullDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // another test fills the disks of all servers
     void when_the_disk_of_a_standby_was_full_then_it_continues_without_a_new_copy(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -108,7 +105,6 @@ final class FullDiskTest extends ClusterTest {
 
     /** The data directory and the pgraft directory often share a disk. */
     @Test
-    @Tag("long")
     void when_the_disk_of_a_member_is_full_then_it_can_still_become_the_leader(FailoverCluster cluster)
             throws Exception {
         TestNode member = cluster.standbys().get(0);

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -45,7 +44,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_an_old_copy_is_started_repeatedly_then_it_is_always_rejected() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode node = cluster.node(3);
@@ -102,7 +100,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_node_with_an_empty_directory_starts_first_then_it_waits_and_is_rejected() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "2s"));
         cluster.node(1).put("key", "value");
@@ -129,7 +126,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_node_with_an_old_copy_starts_first_then_it_waits_and_is_rejected() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "5s"));
         TestNode node = cluster.node(3);
@@ -157,7 +153,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // FormationTest also starts the last member later
     void when_an_initial_member_is_missing_then_no_cluster_is_created() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.command_timeout", "2s")));
         cluster.node(1).start();
@@ -177,7 +172,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // IdentityFilesTest rejects the same directory
     void when_a_directory_belongs_to_another_node_then_only_the_engine_does_not_start() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode node = cluster.follower();
@@ -206,7 +200,6 @@ final class IdentityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_initial_cluster_lists_a_member_of_another_cluster_then_no_cluster_is_created() throws Exception {
         TestCluster cluster = cluster(3);
         cluster.node(1).put("key", "value");

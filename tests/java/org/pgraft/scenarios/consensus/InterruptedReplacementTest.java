@@ -9,7 +9,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LeaseInterval;
@@ -27,7 +26,6 @@ final class InterruptedReplacementTest extends ClusterTest {
     private static final int STEP_MILLIS = 120;
 
     @Test
-    @Tag("long") // InterruptedInitTest interrupts additions and removals at each step
     void when_the_leader_crashes_during_a_replacement_then_the_same_call_completes_it() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         List<TestNode> members = new ArrayList<>(cluster.nodes());
@@ -75,7 +73,6 @@ final class InterruptedReplacementTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_old_node_was_already_removed_then_the_call_adds_the_new_one() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode down = cluster.follower();
@@ -104,7 +101,6 @@ final class InterruptedReplacementTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_new_node_was_added_but_is_down_then_the_old_one_is_not_removed() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode old = cluster.follower();
@@ -129,7 +125,6 @@ final class InterruptedReplacementTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // MemberReplacementTest checks the order of the steps
     void when_one_of_two_members_is_replaced_then_the_cluster_has_two_members() throws Exception {
         TestCluster cluster = cluster(2, Map.of("pgraft.command_timeout", "30s"));
         TestNode old = cluster.leader();

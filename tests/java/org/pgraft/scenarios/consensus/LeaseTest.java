@@ -87,7 +87,6 @@ final class LeaseTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_leader_is_isolated_under_load_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = cluster(3);
         assumeIsolation(cluster);
@@ -110,7 +109,6 @@ final class LeaseTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // an isolated leader refuses the same calls
     void when_a_follower_is_isolated_then_the_leader_stays_and_the_follower_catches_up() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "2s"));
         assumeIsolation(cluster);
@@ -134,7 +132,6 @@ final class LeaseTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // FencingTest also has no majority for a while
     void when_all_nodes_are_isolated_then_there_is_no_leader_until_the_network_heals() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "1s"));
         assumeIsolation(cluster);

@@ -3,7 +3,6 @@ package org.pgraft.scenarios.consensus;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.NodeHost;
@@ -11,7 +10,6 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The shortest way to a cluster: two servers on one machine, without TLS and without pgraft.allow_insecure. */
-@Tag("long")
 final class LoopbackClusterTest extends ClusterTest {
     private static final String START = """
         "$0/initdb" -D "$1/node$2" -U postgres --no-sync -A trust

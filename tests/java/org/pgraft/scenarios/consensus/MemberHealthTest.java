@@ -4,8 +4,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TestCluster;
@@ -18,9 +16,8 @@ final class MemberHealthTest extends ClusterTest {
     private static final String VALUE = "blocked by the firewall";
 
     @Test
-    @Tag("long")
     void when_a_follower_responds_but_gets_no_log_entries_then_it_is_lagging() throws Exception {
-        TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "2s"));
+        TestCluster cluster = cluster(3);
         assumeTrue(
                 cluster.isolationObstacle().isEmpty(),
                 () -> cluster.isolationObstacle().orElse(""));

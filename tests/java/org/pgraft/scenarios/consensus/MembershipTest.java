@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LeaseInterval;
@@ -19,7 +18,6 @@ import org.pgraft.scenarios.ClusterTest;
 /** Membership changes through SQL: pgraft_init, pgraft_add_node, pgraft_remove_node. */
 final class MembershipTest extends ClusterTest {
     @Test
-    @Tag("long")
     void when_a_node_waits_longer_than_hang_timeout_then_it_can_still_create_a_cluster() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.waiting(1));
         TestNode node = cluster.node(1);
@@ -95,7 +93,6 @@ final class MembershipTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ReconfigurationTest adds a node in the same way
     void when_a_node_is_added_on_a_follower_then_it_becomes_a_member() throws Exception {
         TestCluster cluster = cluster(3);
         cluster.node(1).put("key", "value");
@@ -152,7 +149,6 @@ final class MembershipTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // the test above also restarts a removed node
     void when_a_node_is_removed_right_after_it_was_added_then_it_is_no_member() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode fourth = cluster.addWaitingNode();
@@ -171,7 +167,6 @@ final class MembershipTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_removed_node_id_is_used_again_then_its_earlier_downtime_is_ignored() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "1min"));
         TestNode leader = cluster.leader();
@@ -207,7 +202,6 @@ final class MembershipTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ReconfigurationTest removes the leader under load
     void when_the_leader_is_removed_then_another_leads() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "5s"));
         TestNode removed = cluster.leader();

@@ -77,7 +77,6 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_clients_announce_huge_messages_then_memory_stays_bounded() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
@@ -122,7 +121,6 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_clients_flood_a_connection_then_the_cluster_continues() throws Exception {
         PeerPortAttack.run(cluster(3, PeerPortAttack.SETTINGS), cluster -> {
             for (TestNode node : cluster.nodes()) {
@@ -147,7 +145,6 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_clients_hold_thousands_of_connections_then_members_can_still_connect() throws Exception {
         TestCluster cluster = cluster(3, PeerPortAttack.SETTINGS);
         TestNode leader = cluster.leader();
@@ -184,7 +181,6 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_client_sends_nothing_or_an_incomplete_request_then_it_is_disconnected() throws Exception {
         TestNode node = cluster(1).node(1);
         List<Attack> attacks =
@@ -201,7 +197,6 @@ final class PeerPortTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_node_of_another_cluster_lists_the_members_then_it_is_rejected() throws Exception {
         TestCluster cluster = cluster(3, PeerPortAttack.SETTINGS);
         TestNode foreign = cluster.addWaitingNode();

@@ -27,7 +27,6 @@ import org.apache.ratis.proto.RaftProtos.TermIndexProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 import org.apache.ratis.thirdparty.com.google.protobuf.MessageLite;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
@@ -40,7 +39,6 @@ import org.pgraft.harness.UnknownClient;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Non-members call the protocols of the peer port while clients write. */
-@Tag("long")
 final class PeerProtocolTest extends ClusterTest {
     private static final UUID CLUSTER =
             UUID.nameUUIDFromBytes("pgraft cluster pgraft".getBytes(StandardCharsets.UTF_8));

@@ -37,7 +37,6 @@ final class PowerCutTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_leaders_lose_power_one_by_one_then_no_acknowledged_write_is_lost() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "200")));
         Map<TestNode, FaultyDisk> disks = start(cluster);

@@ -66,7 +66,6 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // MemberReplacementTest and ReachableVotersTest check the same rule
     void when_one_of_three_members_is_down_then_only_changes_that_keep_a_majority_are_allowed() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode added = cluster.addWaitingNode();
@@ -113,7 +112,6 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // SandboxTest also removes a stopped member
     void when_a_crashed_member_is_removed_then_the_others_form_a_cluster_of_two() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         TestNode down = cluster.follower();
@@ -132,7 +130,6 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_members_change_during_a_partition_then_isolated_members_catch_up() throws Exception {
         TestCluster cluster = cluster(5, Map.of("pgraft.command_timeout", "30s"));
         cluster.isolationObstacle().ifPresent(why -> Assumptions.abort(why));

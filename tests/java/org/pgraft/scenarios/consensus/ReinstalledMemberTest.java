@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LeaseInterval;
@@ -36,7 +35,6 @@ final class ReinstalledMemberTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_only_the_engine_directory_is_missing_then_the_member_can_rejoin() throws Exception {
         TestCluster cluster = threeById();
         TestNode leader = cluster.leader();
@@ -64,7 +62,6 @@ final class ReinstalledMemberTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_first_node_is_reinstalled_then_it_creates_no_second_cluster() throws Exception {
         TestCluster cluster = cluster(1, Map.of("pgraft.command_timeout", "30s"));
         TestNode first = cluster.node(1);
@@ -86,7 +83,6 @@ final class ReinstalledMemberTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // only possible while no other member runs
     void when_a_reinstalled_member_created_another_cluster_then_the_old_members_report_it() throws Exception {
         TestCluster cluster = threeById();
         TestNode lost = cluster.node(3);

@@ -16,7 +16,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Writes on any node are visible on every node, with the same revisions. */
-@Tag("core")
 final class ReplicationTest extends ClusterTest {
     private static TestCluster shared;
 
@@ -33,6 +32,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_put_on_each_node_then_all_nodes_read_it() throws Exception {
         for (TestNode writer : shared.nodes()) {
             for (int round = 0; round < 5; round++) {
@@ -49,6 +49,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_keys_and_values_are_as_large_as_allowed_then_each_node_reads_them() throws Exception {
         String key = "k".repeat(480);
         TestNode writer = shared.follower();
@@ -63,6 +64,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_text_is_not_ascii_then_it_is_returned_unchanged() throws Exception {
         String text = "grüße, 世界, \uD83D\uDC18, a'quote, a\\backslash, a\nline";
         shared.node(2).put("unicode/ключ", text);
@@ -71,6 +73,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_keys_and_values_are_binary_then_they_are_returned_unchanged() throws Exception {
         shared.node(1).rows("SELECT pgraft_kv_put('\\x00ff10'::bytea, '\\xfffe0001'::bytea)");
         for (TestNode reader : shared.nodes()) {
@@ -79,6 +82,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_a_key_is_deleted_on_one_node_then_all_nodes_see_it() throws Exception {
         shared.node(1).put("gone", "soon");
         assertTrue(shared.node(2).truth("SELECT pgraft_kv_delete('gone')"));
@@ -90,6 +94,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_many_keys_are_put_at_once_then_they_have_the_same_revision() throws Exception {
         long revision = shared.node(3)
                 .number("SELECT pgraft_kv_put_many(array['many/a', 'many/b', 'many/c'], array['1', '2', '3'])");
@@ -104,7 +109,6 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_million_keys_are_put_then_each_node_lists_them() throws Exception {
         TestCluster own = cluster(3);
         try (Session session = own.node(1).connect()) {
@@ -124,6 +128,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_nodes_increment_with_compare_and_set_then_no_increment_is_lost() throws Exception {
         int each = 40;
         shared.node(1).put("counter", "0");
@@ -147,6 +152,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_a_transaction_compares_then_all_nodes_apply_the_same_branch() throws Exception {
         shared.node(1).put("txn/lock", "free");
         String transaction = "SELECT pgraft_kv_txn("
@@ -161,12 +167,14 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_nodes_applied_the_same_log_then_their_stores_have_the_same_hash() throws Exception {
         shared.node(1).put("hashed", "value");
         shared.assertSameStores();
     }
 
     @Test
+    @Tag("core")
     void when_a_session_reads_locally_then_values_never_go_back() throws Exception {
         TestNode reader = shared.follower();
         try (Session session = reader.connect();
@@ -185,6 +193,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_the_sql_transaction_rolls_back_then_the_put_stays() throws Exception {
         // Writes to pgraft are not part of the PostgreSQL transaction.
         try (Session session = shared.node(1).connect()) {
@@ -198,6 +207,7 @@ final class ReplicationTest extends ClusterTest {
     }
 
     @Test
+    @Tag("core")
     void when_the_extension_has_a_schema_then_its_functions_need_none() throws Exception {
         TestCluster own = cluster(1, Map.of());
         try (Session session = own.node(1).connect()) {

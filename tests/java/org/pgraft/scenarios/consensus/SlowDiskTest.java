@@ -18,6 +18,7 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Slow disks delay elections, but do not prevent them. The disks stay slow until each test ends. */
+@Tag("timing")
 final class SlowDiskTest extends ClusterTest {
     private static final Duration SLOW = Duration.ofMillis(400);
     private static final Duration VERY_SLOW = Duration.ofMillis(1200);
@@ -116,7 +117,6 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_one_disk_is_very_slow_and_the_primary_is_killed_then_it_is_named_and_a_standby_takes_over()
             throws Exception {
         TestNode primary = start();
@@ -135,7 +135,6 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_disks_are_very_slow_and_the_primary_is_killed_then_a_standby_takes_over() throws Exception {
         TestNode primary = start();
         slowDown(cluster.nodes(), VERY_SLOW);
@@ -146,13 +145,11 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_disks_are_slow_then_the_primary_stops_for_a_switchover_only_under_another_leader() throws Exception {
         switchOverWith(SLOW);
     }
 
     @Test
-    @Tag("long")
     void when_all_disks_are_very_slow_then_a_switchover_succeeds_while_clients_commit() throws Exception {
         switchOverWith(VERY_SLOW);
     }
@@ -194,7 +191,6 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_disk_of_the_primary_is_very_slow_then_its_node_stays_the_leader() throws Exception {
         TestNode primary = start();
         long epoch = cluster.epoch();
@@ -210,7 +206,6 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_slow_primary_has_handed_over_the_leadership_then_that_returns_only_after_the_disk_has_recovered()
             throws Exception {
         TestNode primary = start();
@@ -230,7 +225,6 @@ final class SlowDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_puts_wait_for_the_very_slow_disk_of_the_primary_then_reads_wait_much_less() throws Exception {
         TestNode primary = start();
         slowDown(List.of(primary), VERY_SLOW);

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Load;
@@ -25,7 +24,6 @@ final class SnapshotCatchUpTest extends ClusterTest {
     private static final long MAX_PAUSE_NANOS = 15_000_000_000L;
 
     @Test
-    @Tag("long") // ReplacedStoreTest also installs a snapshot
     void when_a_node_catches_up_by_snapshot_then_writes_continue() throws Exception {
         TestCluster cluster = cluster(
                 3,

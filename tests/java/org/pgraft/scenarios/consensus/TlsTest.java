@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
@@ -71,7 +70,6 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_failover_lacks_tls_then_the_servers_form_their_cluster_only_after_it_is_on() throws Exception {
         FailoverCluster cluster =
                 FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.allow_insecure", "off"));
@@ -89,7 +87,6 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // PeerTlsTest rejects the same connections
     void when_tls_is_on_then_nodes_without_a_valid_certificate_are_rejected() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.command_timeout", "30s")));
         for (TestNode node : cluster.nodes()) {
@@ -120,7 +117,6 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_cluster_changes_to_tls_node_by_node_then_it_stays_available() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
         List<String> written = new ArrayList<>();
@@ -149,7 +145,6 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_certificates_and_their_authority_are_renewed_then_no_restart_is_needed() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.command_timeout", "30s")));
         for (TestNode node : cluster.nodes()) {
@@ -232,7 +227,6 @@ final class TlsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_only_the_certificate_is_renewed_then_status_doctor_and_metrics_report_the_old_key() throws Exception {
         int port = Ports.take();
         TestCluster cluster = closeAfterTest(TestCluster.prepared(

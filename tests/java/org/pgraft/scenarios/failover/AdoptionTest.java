@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -81,7 +80,6 @@ final class AdoptionTest extends ClusterTest {
 
     /** The steps of docs/how-to/set-up-failover.md. */
     @Test
-    @Tag("long")
     void when_failover_is_turned_off_then_the_servers_keep_their_roles_until_it_is_turned_on_again() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());
         closeAfterTest(cluster.cluster());

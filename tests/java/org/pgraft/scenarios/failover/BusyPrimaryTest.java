@@ -11,13 +11,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
@@ -33,15 +32,8 @@ final class BusyPrimaryTest extends ClusterTest {
 
     /** The logger appends to the usual log of the tests, until a test gives it another file. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
-            "logging_collector",
-            "on",
-            "log_directory",
-            "..",
-            "log_filename",
-            "server.log",
-            "pgraft.election_timeout",
-            "3s"));
+    static final PooledCluster CLUSTER =
+            new PooledCluster(Map.of("logging_collector", "on", "log_directory", "..", "log_filename", "server.log"));
 
     @Test
     void when_the_log_is_read_slowly_then_the_sessions_continue(FailoverCluster cluster) throws Exception {
@@ -56,7 +48,6 @@ final class BusyPrimaryTest extends ClusterTest {
 
     /** The logger needs most of a minute for each message, and reads no other message meanwhile. */
     @Test
-    @Tag("long")
     void when_large_messages_are_read_slowly_then_the_sessions_continue(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
@@ -86,10 +77,8 @@ final class BusyPrimaryTest extends ClusterTest {
 
     /** systemd gives a service such a socket. It wakes writers only when three quarters of its buffer are free. */
     @Test
-    @Tag("long")
     void when_the_log_is_a_socket_that_is_read_slowly_then_the_sessions_continue() throws Exception {
-        FailoverCluster cluster =
-                FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of("pgraft.election_timeout", "3s"));
+        FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
         closeAfterTest(cluster.cluster());
         String launcher = Files.readString(Path.of("tests/faults/socket_log.pl"));
         cluster.nodes().forEach(node -> node.setLauncher(List.of("perl", "-e", launcher)));
@@ -113,13 +102,13 @@ final class BusyPrimaryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_log_is_no_longer_read_then_a_standby_takes_over_and_the_history_says_why(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
         CompletableFuture<Set<String>> ends;
         try (SlowLog log = new SlowLog(primary)) {
             List<Session> sessions = sessions(primary, 8);
+            primary.expectFailure();
             log.stopReading();
             ends = CompletableFuture.supplyAsync(() -> runUntilTimeout(sessions, LOOP_THAT_LOGS));
             TestNode standby = cluster.cluster().others(primary).get(0);
@@ -136,7 +125,6 @@ final class BusyPrimaryTest extends ClusterTest {
 
     /** Each of these loops takes snapshots, and most of the time one of them has to wait for the CPU meanwhile. */
     @Test
-    @Tag("long")
     void when_many_loops_share_one_cpu_then_the_sessions_continue(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
@@ -160,7 +148,6 @@ final class BusyPrimaryTest extends ClusterTest {
 
     /** In a flood of connections, the probe can wait a long time for a place in the queue of the postmaster. */
     @Test
-    @Tag("long")
     void when_only_other_clients_can_connect_then_the_primary_stays(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         long faults = primary.logged(FAULT);

@@ -18,15 +18,14 @@ import org.pgraft.database.condition.Activity;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The primary has much data in its buffers, and its disk would need a long time to write or read it. */
-@Tag("processes")
 final class CloudDiskTest extends ClusterTest {
     private static final String NO_CHECKPOINT = "shutting down without a checkpoint";
     private static final TableLoad.Timeouts PATIENT = new TableLoad.Timeouts(10, 120);
@@ -51,7 +50,7 @@ final class CloudDiskTest extends ClusterTest {
             "info");
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(SETTINGS);
+    static final PooledCluster CLUSTER = new PooledCluster(SETTINGS);
 
     private FailoverCluster cluster;
     private TestNode primary;
@@ -178,7 +177,6 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_copies_the_primary_then_the_buffers_are_written_while_clients_commit() throws Exception {
         TestNode standby = cluster.standbys().get(0);
         cluster.stop(standby, "fast");
@@ -248,7 +246,6 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_stopped_during_a_checkpoint_then_a_standby_takes_over_before_its_end() throws Exception {
         long skipped = primary.logged(NO_CHECKPOINT);
         long begun = primary.logged("checkpoint starting");
@@ -268,7 +265,6 @@ final class CloudDiskTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_has_many_unused_wal_files_then_it_removes_them_after_its_promotion() throws Exception {
         TestNode target = cluster.standbys().get(0);
         String wal = target.data() + "/pg_wal";

@@ -27,15 +27,8 @@ abstract class CommitFixture extends ClusterTest {
     @BeforeAll
     static void start() throws Exception {
         // commits wait for frozen standbys, and sessions for the lease, as long as a test needs
-        cluster = FailoverCluster.started(Map.of(
-                "pgraft.standby_timeout",
-                "1h",
-                "pgraft.fence_wait",
-                "20s",
-                "pgraft.election_timeout",
-                "3s",
-                "max_prepared_transactions",
-                "10"));
+        cluster = FailoverCluster.started(
+                Map.of("pgraft.standby_timeout", "1h", "pgraft.fence_wait", "20s", "max_prepared_transactions", "10"));
         primary = cluster.primary();
         primary.rows("CREATE TABLE item (name text PRIMARY KEY)");
         primary.rows("""

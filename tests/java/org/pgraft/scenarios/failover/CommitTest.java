@@ -24,7 +24,6 @@ import org.pgraft.harness.WaitingCommit;
  * A commit becomes visible, and is acknowledged, only when enough standbys have it and this server is still the
  * primary.
  */
-@Tag("processes")
 final class CommitTest extends CommitFixture {
     @Test
     @Tag("core")
@@ -157,7 +156,6 @@ final class CommitTest extends CommitFixture {
 
     /** A worker that missed the signal would sleep for ever, and the server would wait for it. */
     @Test
-    @Tag("long")
     void when_the_server_is_stopped_while_a_background_worker_commits_then_the_worker_ends() throws Exception {
         TestNode stopped = primary;
         List<Long> receivers = startWorkers();

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
@@ -145,7 +144,6 @@ final class DurabilityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_standbys_lack_much_then_an_operator_can_choose_one() throws Exception {
         FailoverCluster cluster = asynchronousCluster();
         TestNode standby = cluster.standbys().get(0);
@@ -158,7 +156,6 @@ final class DurabilityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_commits_do_not_wait_then_only_a_server_that_lacks_little_takes_over() throws Exception {
         FailoverCluster cluster = asynchronousCluster();
         TestNode primary = cluster.primary();
@@ -174,7 +171,6 @@ final class DurabilityTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_two_of_five_servers_fail_then_the_only_standby_with_the_last_commit_takes_over() throws Exception {
         // all standbys count during the whole test
         FailoverCluster cluster = FailoverCluster.prepared(

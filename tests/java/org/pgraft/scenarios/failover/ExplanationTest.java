@@ -7,14 +7,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 import org.pgraft.node.runtime.Errors;
@@ -26,7 +24,7 @@ import org.pgraft.scenarios.ClusterTest;
  */
 final class ExplanationTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     @Test
     void when_the_primary_refuses_a_standby_then_its_state_names_the_missing_line(FailoverCluster cluster)
@@ -54,7 +52,6 @@ final class ExplanationTest extends ClusterTest {
 
     /** Each refusal is a line in the log of the primary. */
     @Test
-    @Tag("long")
     void when_the_primary_refuses_a_standby_for_long_then_its_log_does_not_grow_quickly(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -170,7 +167,6 @@ final class ExplanationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_engine_of_a_running_server_has_failed_then_the_others_say_where_the_reason_is(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -240,7 +236,6 @@ final class ExplanationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_poolers_have_problems_then_the_doctor_names_them(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         Tool all = Tool.throughEach(cluster.nodes());

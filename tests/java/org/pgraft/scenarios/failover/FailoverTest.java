@@ -18,8 +18,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
@@ -37,8 +37,7 @@ final class FailoverTest extends ClusterTest {
 
     /** Sessions wait long enough for the election of a Raft leader on a busy machine. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("pgraft.fence_wait", FENCE_WAIT_SECONDS + "s"));
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of("pgraft.fence_wait", FENCE_WAIT_SECONDS + "s"));
 
     private interface Fault {
         void inject(FailoverCluster cluster, TestNode primary) throws Exception;
@@ -159,7 +158,6 @@ final class FailoverTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_disk_of_the_primary_is_full_then_a_standby_takes_over_and_the_old_primary_follows_when_there_is_space(
             FailoverCluster cluster) throws Exception {
         TestNode failed = cluster.primary();
@@ -167,6 +165,7 @@ final class FailoverTest extends ClusterTest {
             running.awaitMore(100);
             // so the clients can write until all processes have the limit
             failed.rows("SELECT pg_switch_wal()");
+            failed.expectFailure();
             try (Session session = failed.connect()) {
                 limitFiles(failed, "1000000");
                 session.failure("SELECT pg_logical_emit_message(false, 'fills', repeat('the disk', 2000000))");

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FalseAlarm;
@@ -14,9 +15,11 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** A fault that is shorter than {@code pgraft.election_timeout} does not replace the primary. */
+@Tag("ci")
+@Tag("timing")
 final class FalseAlarmTest extends ClusterTest {
-    /** On a busy machine, a fault lasts longer than intended. The default would leave too small a margin. */
-    private static final Duration ELECTION_TIMEOUT = Duration.ofSeconds(4);
+    /** Half of the default timeout. */
+    private static final Duration FAULT = Duration.ofMillis(500);
 
     /** Only the benchmark injects the others: they take longer, or slow down other tests. */
     private static final List<FalseAlarm> ALARMS =
@@ -27,8 +30,7 @@ final class FalseAlarmTest extends ClusterTest {
 
     @Test
     void when_the_node_of_the_primary_has_a_short_fault_then_it_remains_the_primary() throws Exception {
-        FailoverCluster cluster = FalseAlarm.start(FailoverCluster.prepared(
-                FailoverCluster.Data.SAME, Map.of("pgraft.election_timeout", ELECTION_TIMEOUT.toMillis() + "ms")));
+        FailoverCluster cluster = FalseAlarm.start(FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of()));
         closeAfterTest(cluster.cluster());
         TestNode primary = cluster.primary();
         long epoch = cluster.epoch();
@@ -45,7 +47,7 @@ final class FalseAlarmTest extends ClusterTest {
                             cluster.awaitRecordedQuorum();
                             cluster.makeLeader(leader);
                             load.awaitMore(ROWS);
-                            alarm.inject(cluster, primary, ELECTION_TIMEOUT.dividedBy(2));
+                            alarm.inject(cluster, primary, FAULT);
                             load.awaitMore(ROWS);
                             cluster.awaitRecordedQuorum();
                             assertEquals(

@@ -31,7 +31,7 @@ final class FencingTest extends ClusterTest {
 
     @BeforeAll
     static void start() throws Exception {
-        cluster = FailoverCluster.started(Map.of("pgraft.election_timeout", "3s"));
+        cluster = FailoverCluster.started(Map.of());
         primary = cluster.primary();
         primary.rows("CREATE TABLE item (number int PRIMARY KEY)");
         primary.rows(INSERT);

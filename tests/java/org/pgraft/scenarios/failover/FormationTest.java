@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Build;
@@ -55,7 +54,8 @@ final class FormationTest extends ClusterTest {
             SELECT string_agg(name, ' ' ORDER BY name) FROM pg_settings
             WHERE sourcefile LIKE '%/test.conf' AND name NOT IN
               ('cluster_name', 'fsync', 'listen_addresses', 'log_line_prefix', 'max_connections', 'port',
-               'pgraft.jvm_options', 'shared_buffers', 'unix_socket_directories')\
+               'pgraft.jvm_options', 'shared_buffers', 'unix_socket_directories', 'log_timezone',
+               'pgraft.command_timeout', 'pgraft.election_timeout', 'pgraft.heartbeat_interval')\
             """);
     }
 
@@ -157,7 +157,6 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_server_with_own_data_is_removed_before_the_first_primary_then_this_needs_force_and_deletes_nothing()
             throws Exception {
         FailoverCluster cluster = separateServers();
@@ -201,7 +200,6 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_witness_has_user_data_then_the_status_says_that_it_is_not_used() throws Exception {
         FailoverCluster cluster = separateServers();
         TestNode witness = cluster.nodes().get(2);
@@ -219,7 +217,6 @@ final class FormationTest extends ClusterTest {
 
     /** The first two servers wait to be added to the cluster of the third one until it is replaced, too. */
     @Test
-    @Tag("long")
     void when_the_last_server_of_an_earlier_cluster_is_replaced_then_the_servers_form_a_new_one() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());
         closeAfterTest(cluster.cluster());
@@ -245,7 +242,6 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_hint_for_new_servers_is_followed_although_one_has_data_then_the_data_stays() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());
         closeAfterTest(cluster.cluster());
@@ -287,7 +283,7 @@ final class FormationTest extends ClusterTest {
         cluster.assertSameData();
 
         assertEquals(added.name(), first.text("SELECT pgraft_switchover()"), "the server with the highest priority");
-        cluster.makePrimary(added);
+        assertEquals(added, cluster.successorOf(first));
         cluster.awaitStreaming();
         Await.accepted(
                 "the first server is not a member", () -> added.truth("SELECT pgraft_remove_node(?)", first.number()));
@@ -323,7 +319,6 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_removed_then_this_needs_force_and_another_server_takes_over() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());
         closeAfterTest(cluster.cluster());
@@ -334,6 +329,7 @@ final class FormationTest extends ClusterTest {
                     .getMessage();
             assertTrue(refused.contains("server \"" + primary.name() + "\" is the primary"), refused);
         }
+        primary.expectFailure();
         // the primary leads, so the outcome of the first call can be unknown
         Await.accepted(
                 "the primary is not a member",

@@ -8,7 +8,6 @@ import java.net.HttpURLConnection;
 import java.net.URI;
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.BalancedSession;
@@ -59,7 +58,6 @@ final class HealthCheckTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_has_restarted_or_is_isolated_then_its_earlier_state_passes_no_check() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of());
         closeAfterTest(cluster.cluster());

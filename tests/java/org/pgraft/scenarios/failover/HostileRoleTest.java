@@ -24,8 +24,8 @@ import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.HostileRole;
 import org.pgraft.harness.Output;
 import org.pgraft.harness.PausedReceivers;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 import org.pgraft.harness.Tool;
@@ -42,8 +42,8 @@ final class HostileRoleTest extends ClusterTest {
     private static final String PASSWORD = "hidden_word";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
-            "pgraft.notify_database", "postgres", "pgraft.standby_timeout", "5s", "pgraft.election_timeout", "2s"));
+    static final PooledCluster CLUSTER =
+            new PooledCluster(Map.of("pgraft.notify_database", "postgres", "pgraft.standby_timeout", "5s"));
 
     private FailoverCluster cluster;
     private HostileRole mallory;

@@ -9,19 +9,17 @@ import java.sql.SQLException;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Sessions wait for the primary lease, unless the other members do not respond and can replace the primary. */
-@Tag("processes")
 final class IsolatedPrimaryTest extends ClusterTest {
     /**
      * How sessions of a fenced primary end: a commit without an answer, an idle session, and a statement that waits.
@@ -30,7 +28,7 @@ final class IsolatedPrimaryTest extends ClusterTest {
 
     /** No test waits that long. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of("pgraft.fence_wait", "1h"));
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of("pgraft.fence_wait", "1h"));
 
     /** Repeats a query until it fails. */
     private static SQLException endOf(Session session) {

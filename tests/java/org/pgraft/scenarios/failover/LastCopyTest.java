@@ -5,14 +5,12 @@ import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
 
 /** One server has the only copy of some commits. No command and no hint gives it up silently. */
-@Tag("long")
 final class LastCopyTest extends MachinesFixture {
     private static final String REFUSAL = "server \"n1\" may have commits that no other server has";
 

@@ -27,6 +27,7 @@ import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Another server subscribes to a table of the cluster. */
+@Tag("postgres17")
 final class LogicalReplicationTest extends ClusterTest {
     /** The first version that copies slots to standbys. */
     private static final int FAILOVER_SLOTS = 17;
@@ -137,7 +138,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** The old primary keeps the original slots. Their names must not stop the synchronization. */
     @Test
-    @Tag("long")
     void when_the_old_primary_takes_over_again_then_the_subscriber_continues() throws Exception {
         FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of());
         TestNode subscriber = subscriber(cluster, "");
@@ -197,7 +197,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** All slots of PostgreSQL 15 and 16 are like this one. */
     @Test
-    @Tag("long")
     void when_a_slot_would_stay_on_the_old_primary_then_a_planned_command_needs_the_consent_of_the_operator()
             throws Exception {
         FailoverCluster cluster = publishers(0, Map.of());
@@ -229,7 +228,6 @@ final class LogicalReplicationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_copy_of_a_slot_is_not_ready_then_a_switchover_waits_for_it() throws Exception {
         FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of("hot_standby_feedback", "off"));
         TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
@@ -288,7 +286,6 @@ final class LogicalReplicationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_recovery_loses_commits_then_the_subscriber_gets_an_error_and_skips_nothing() throws Exception {
         FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of());
         TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
@@ -316,7 +313,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** The survivor cannot know whether the lost members have continued without it. */
     @Test
-    @Tag("long")
     void when_the_primary_is_the_only_survivor_then_its_subscriber_gets_an_error_too() throws Exception {
         FailoverCluster cluster = publishers(0, Map.of());
         TestNode subscriber = subscriber(cluster, "");
@@ -331,7 +327,6 @@ final class LogicalReplicationTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_an_asynchronous_failover_loses_commits_then_the_subscriber_gets_an_error() throws Exception {
         FailoverCluster cluster =
                 publishers(FAILOVER_SLOTS, Map.of("pgraft.durability", "async", "pgraft.standby_timeout", "1h"));
@@ -349,7 +344,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** Without the option failover, a subscriber receives commits before any standby has them. */
     @Test
-    @Tag("long")
     void when_a_former_primary_takes_over_with_a_leftover_slot_then_the_subscriber_gets_an_error() throws Exception {
         FailoverCluster cluster = publishers(0, Map.of("pgraft.standby_timeout", "1h"));
         TestNode subscriber = subscriber(cluster, "");
@@ -375,7 +369,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** Otherwise, the subscriber could be ahead of the next primary, and would miss changes. */
     @Test
-    @Tag("long")
     void when_no_standby_has_a_change_then_the_subscriber_does_not_receive_it() throws Exception {
         FailoverCluster cluster = publishers(FAILOVER_SLOTS, Map.of("pgraft.standby_timeout", "1h"));
         TestNode subscriber = subscriber(cluster, "WITH (failover = true)");
@@ -402,7 +395,6 @@ final class LogicalReplicationTest extends ClusterTest {
 
     /** The old primary still reaches the publisher, whose replication slot has only one user at a time. */
     @Test
-    @Tag("long")
     void when_the_primary_of_a_subscription_is_isolated_then_the_next_one_receives_the_changes() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of("wal_retrieve_retry_interval", "1s"));
         closeAfterTest(cluster.cluster());

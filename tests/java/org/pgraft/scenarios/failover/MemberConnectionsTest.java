@@ -29,7 +29,6 @@ final class MemberConnectionsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_port_is_closed_in_one_direction_then_join_changes_nothing_until_it_is_open() throws Exception {
         String token = init();
         TestNode n2 = joined(token);
@@ -47,7 +46,6 @@ final class MemberConnectionsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_witness_cannot_connect_to_a_new_member_then_that_gets_no_vote() throws Exception {
         String token = init();
         TestNode witness = joined(token, "--witness");
@@ -66,7 +64,6 @@ final class MemberConnectionsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_standbys_can_no_longer_connect_to_each_other_then_status_and_doctor_show_it() throws Exception {
         String token = init();
         TestNode n2 = joined(token);
@@ -96,7 +93,6 @@ final class MemberConnectionsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_all_machines_have_the_same_default_address_then_the_hints_lead_to_the_other_network() throws Exception {
         TestNode n2 = machines.add();
         addDefaultNetwork(n1);
@@ -117,8 +113,7 @@ final class MemberConnectionsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("alone") // no client may be refused
+    @Tag("timing") // no client may be refused
     void when_all_servers_reload_and_test_their_connections_again_then_no_client_is_refused() throws Exception {
         String token = init();
         joined(token);

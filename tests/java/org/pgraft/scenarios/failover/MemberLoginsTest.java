@@ -3,21 +3,22 @@ package org.pgraft.scenarios.failover;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The members test their logins on each other, also in a cluster that is set up by settings. */
 final class MemberLoginsTest extends ClusterTest {
+    @RegisterExtension
+    static final PooledCluster CLUSTER = new PooledCluster();
+
     @Test
-    @Tag("long")
-    void when_a_standby_refuses_the_login_for_streaming_or_for_a_rewind_then_the_primary_warns() throws Exception {
-        FailoverCluster cluster = FailoverCluster.started(Map.of());
-        closeAfterTest(cluster.cluster());
+    void when_a_standby_refuses_the_login_for_streaming_or_for_a_rewind_then_the_primary_warns(FailoverCluster cluster)
+            throws Exception {
         TestNode primary = cluster.primary();
         TestNode standby = cluster.standbys().get(0);
         String rules = standby.data() + "/pg_hba.conf";

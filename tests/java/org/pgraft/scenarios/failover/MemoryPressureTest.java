@@ -24,8 +24,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Linux evicts the code of the primary's worker, which then shares a cloud disk with queries to get it back. */
-@Tag("processes")
-@Tag("long")
 final class MemoryPressureTest extends ClusterTest {
     private static final int READERS = 4;
     private static final TableLoad.Timeouts PATIENT = new TableLoad.Timeouts(10, 120);
@@ -39,7 +37,7 @@ final class MemoryPressureTest extends ClusterTest {
             """;
 
     @Test
-    @Tag("alone") // another test would use the same disk, and delay the return of the code
+    @Tag("timing") // another test would use the same disk, and delay the return of the code
     void when_queries_displace_the_code_of_the_worker_then_there_is_no_election_and_no_session_ends() throws Exception {
         Optional<String> obstacle = MemoryLimit.obstacle().or(CloudDisk::obstacle);
         assumeTrue(obstacle.isEmpty(), obstacle::orElseThrow);

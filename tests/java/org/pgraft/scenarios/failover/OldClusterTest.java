@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.faults.NodeClock;
 import org.pgraft.harness.Await;
@@ -25,8 +24,6 @@ import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.shared.credentials.CertifiedKey;
 
 /** Clusters of {@code pgraft init} that are as old as they would be after many years. */
-@Tag("long")
-@Tag("processes")
 final class OldClusterTest extends ClusterTest {
     /** 0x4FE. The next ones have letters, and then only digits, which could be taken for a decimal number. */
     private static final int TIMELINE = 1278;

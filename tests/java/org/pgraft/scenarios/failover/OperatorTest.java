@@ -6,15 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.sql.SQLException;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedReceivers;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.scenarios.Folders;
@@ -22,7 +20,7 @@ import org.pgraft.scenarios.Folders;
 /** What operators decide about failover, on real servers. */
 final class OperatorTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     @Test
     void when_failover_is_paused_then_only_the_old_primary_returns(FailoverCluster cluster) throws Exception {
@@ -87,7 +85,6 @@ final class OperatorTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ExplanationTest also loses the majority
     void when_the_majority_is_lost_then_the_last_server_says_what_is_missing(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         List<TestNode> standbys = cluster.standbys();
@@ -143,7 +140,6 @@ final class OperatorTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_there_is_a_new_raft_leader_then_requests_wait_until_it_knows_the_servers(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -155,12 +151,11 @@ final class OperatorTest extends ClusterTest {
         assertTrue(primary.truth(
                 "SELECT pgraft_transfer_leadership(?)", cluster.nodes().get(0).number()));
         assertEquals(target.name(), primary.text("SELECT pgraft_switchover(?)", target.name()));
-        cluster.makePrimary(target);
+        assertEquals(target, cluster.successorOf(primary));
     }
 
     /** A program can start the server in another directory than PWD says. */
     @Test
-    @Tag("long")
     void when_a_server_was_started_with_a_relative_path_then_it_finds_its_data_after_a_switchover(
             FailoverCluster cluster) throws Exception {
         TestNode server = cluster.standbys().get(0);
@@ -183,7 +178,6 @@ final class OperatorTest extends ClusterTest {
 
     /** The leader hangs, so it does not answer. */
     @Test
-    @Tag("long")
     void when_the_outcome_of_a_switchover_is_unknown_then_the_hint_names_what_to_look_at(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

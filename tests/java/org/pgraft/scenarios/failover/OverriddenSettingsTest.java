@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -79,7 +78,6 @@ final class OverriddenSettingsTest extends ClusterTest {
 
     /** The primary restarts first, so a server that still runs with the high values takes over. */
     @Test
-    @Tag("long")
     void when_all_files_have_lower_limits_then_rolling_restarts_apply_them() throws Exception {
         FailoverCluster cluster = started(HIGH);
         TestNode first = cluster.primary();
@@ -141,7 +139,6 @@ final class OverriddenSettingsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_files_change_while_all_servers_are_stopped_then_the_second_start_applies_them() throws Exception {
         FailoverCluster cluster = started(HIGH);
         for (TestNode node : cluster.nodes()) {
@@ -165,7 +162,6 @@ final class OverriddenSettingsTest extends ClusterTest {
 
     /** Until the primary restarts, it can use more than its files allow. */
     @Test
-    @Tag("long")
     void when_the_wal_needs_more_than_a_lowered_limit_then_the_standby_raises_it() throws Exception {
         FailoverCluster cluster = started(HIGH);
         TestNode primary = cluster.primary();

@@ -16,7 +16,6 @@ import java.sql.SQLException;
 import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import org.junit.jupiter.api.AfterEach;
@@ -26,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -52,9 +51,8 @@ final class PoolerClientsTest extends ClusterTest {
         print(columns)
         """;
 
-    /** A busy machine causes no failover. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of("pgraft.election_timeout", "2s"));
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     private FailoverCluster cluster;
     private TestPooler pooler;
@@ -80,6 +78,7 @@ final class PoolerClientsTest extends ClusterTest {
 
     @Test
     @Tag("ci")
+    @Tag("containers")
     void when_operations_run_directly_and_through_both_ports_then_the_page_lists_each_difference() throws Exception {
         assumeTrue(pooler.preparesStatements(), "PgBouncer is too old");
         primary.host()
@@ -128,6 +127,7 @@ final class PoolerClientsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("containers")
     void when_a_migration_adds_a_column_then_one_call_lets_new_processes_work_through_all_poolers() throws Exception {
         assumeTrue(pooler.preparesStatements(), "PgBouncer is too old");
         primary.rows("GRANT EXECUTE ON FUNCTION pgraft_pooler_reconnect TO app");
@@ -226,6 +226,7 @@ final class PoolerClientsTest extends ClusterTest {
 
     /** The data exceeds the buffers of the sockets, so each sender sees a closed window. */
     @Test
+    @Tag("containers")
     void when_a_server_or_a_client_does_not_read_for_a_while_then_their_copies_continue() throws Exception {
         assumeTrue(pooler.canEndClients(), "PgBouncer is too old");
         String rows = "locked\t\n" + ("\\N\t" + "x".repeat(1000) + "\n").repeat(30_000);

@@ -25,8 +25,8 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.DriverLoad;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedReceivers;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
@@ -41,12 +41,9 @@ final class PoolerTest extends ClusterTest {
     private static final String PAUSED = "writes: new transactions wait";
     private static final int CLIENTS = 4;
 
-    /**
-     * An open transaction keeps the pooler paused for as long as a test needs, and a busy machine causes no failover.
-     */
+    /** An open transaction keeps the pooler paused for as long as a test needs. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("pgraft.election_timeout", "2s", "pgraft.pooler_timeout", "30s"));
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of("pgraft.pooler_timeout", "30s"));
 
     private FailoverCluster cluster;
     private TestPooler pooler;
@@ -78,7 +75,6 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void when_the_primary_changes_twenty_times_and_all_servers_restart_then_no_driver_sees_an_error() throws Exception {
         assertNoErrors(20);
@@ -124,7 +120,6 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_two_poolers_run_then_a_switchover_waits_for_both_and_no_client_sees_an_error() throws Exception {
         try (TestPooler second = pooler.startSecond();
                 Session idle = second.connect()) {
@@ -152,7 +147,6 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     @Timeout(value = 10, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     void when_the_primary_crashes_ten_times_then_only_transactions_in_flight_fail() throws Exception {
         DriverLoad drivers = DriverLoad.started(pooler);
@@ -198,7 +192,6 @@ final class PoolerTest extends ClusterTest {
      * After a failed login, PgBouncer refuses the clients of a pool until a login succeeds. Here that takes a second.
      */
     @Test
-    @Tag("long")
     void when_a_login_to_the_crashed_primary_has_failed_then_no_client_is_refused_after_the_failover()
             throws Exception {
         pooler.configure("log_disconnections = 1");
@@ -249,7 +242,6 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_freezes_then_a_session_that_listens_ends_after_the_failover() throws Exception {
         try (Session session = pooler.connectForSession()) {
             session.run("LISTEN orders");
@@ -276,7 +268,7 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("containers")
     void when_a_frozen_primary_holds_all_connections_then_only_their_transactions_fail() throws Exception {
         assumeTrue(pooler.canEndClients(), "PgBouncer is too old");
         pooler.configure("default_pool_size = 2");
@@ -343,7 +335,6 @@ final class PoolerTest extends ClusterTest {
 
     /** A second agent keeps the primary waiting. */
     @Test
-    @Tag("long")
     void when_pgbouncer_restarts_during_a_pause_then_it_is_paused_again() throws Exception {
         try (Session otherAgent = old.connect()) {
             otherAgent.run("SELECT pgraft_pooler_poll('other')");
@@ -382,7 +373,6 @@ final class PoolerTest extends ClusterTest {
 
     /** The primary could not complete its shutdown, and no other server could take over. */
     @Test
-    @Tag("long")
     void when_the_standbys_stop_receiving_during_a_pause_then_the_switchover_is_postponed() throws Exception {
         long postponed = old.logged("postponing the switchover");
         PausedReceivers receivers;
@@ -401,7 +391,6 @@ final class PoolerTest extends ClusterTest {
 
     /** An agent that is too old for the state "closing" never reports that it is ready, either. */
     @Test
-    @Tag("long")
     void when_the_machine_of_a_pooler_is_lost_then_a_switchover_waits_only_for_the_limit() throws Exception {
         assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
         pooler.machine()
@@ -419,7 +408,6 @@ final class PoolerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_standbys_lag_then_the_primary_answers_reads_until_they_have_caught_up() throws Exception {
         List<TestNode> standbys = cluster.standbys();
         for (TestNode standby : standbys) {
@@ -444,7 +432,6 @@ final class PoolerTest extends ClusterTest {
 
     /** PgBouncer logs in to servers with the keys from the last login of a client, which no longer match. */
     @Test
-    @Tag("long")
     void when_a_password_has_changed_then_its_clients_get_an_error_after_a_switchover() throws Exception {
         old.rows("CREATE ROLE rotated LOGIN PASSWORD 'before' IN ROLE app");
         for (TestNode node : cluster.nodes()) {

@@ -3,7 +3,6 @@ package org.pgraft.scenarios.failover;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Session;
@@ -26,7 +25,6 @@ final class PromotionTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_all_promotions_take_long_then_another_server_takes_over_with_more_time() throws Exception {
         FailoverCluster cluster = clusterWithSlowPromotions();
         try (Session session = cluster.awaitSession()) {

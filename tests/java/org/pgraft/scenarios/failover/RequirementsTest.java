@@ -74,7 +74,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_standbys_lack_a_library_then_a_rolling_restart_waits_until_one_has_it() throws Exception {
         LocalFiles.installLibrary(n1);
         LocalFiles.installOldLibrary(n3);
@@ -91,7 +90,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_lacks_the_same_then_a_switchover_is_allowed() throws Exception {
         LocalFiles.installLibrary(n1);
         n1.rows("CREATE ROLE app");
@@ -114,7 +112,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_role_creates_what_standbys_lack_then_it_cannot_prevent_a_switchover() throws Exception {
         n1.rows("CREATE ROLE mallory LOGIN CREATEDB");
         n1.rows("CREATE ROLE team ROLE mallory");
@@ -144,7 +141,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_role_hides_that_it_has_created_a_database_then_it_cannot_prevent_a_switchover() throws Exception {
         n1.rows("CREATE ROLE mallory CREATEDB CREATEROLE");
         try (Session session = n1.connectTo("postgres")) {
@@ -158,7 +154,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_catalog_stays_locked_then_the_result_is_unknown_and_a_switchover_is_allowed() throws Exception {
         n1.rows("CREATE DATABASE notes");
         try (Session session = n1.connectTo("notes")) {
@@ -176,7 +171,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_only_the_primary_preloads_a_used_library_then_a_standby_takes_over_after_it_does_too() throws Exception {
         restartWith(n2, "pgraft, auto_explain, $libdir/pg_stat_statements.so");
         cluster.makePrimary(n2);
@@ -197,7 +191,6 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_cannot_be_asked_then_a_switchover_says_so_and_continues() throws Exception {
         n3.host()
                 .run("sed", "-i", "1i host all all all reject", n3.data() + "/pg_hba.conf")
@@ -209,7 +202,7 @@ final class RequirementsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
+    @Tag("postgres17")
     void when_the_databases_are_checked_then_nothing_is_written_and_no_statement_fails() throws Exception {
         n1.rows("ALTER SYSTEM SET autovacuum = off");
         n1.reload();

@@ -114,7 +114,6 @@ final class RoleCommandsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_crashed_primary_starts_without_the_others_then_it_reports_that_it_is_a_standby() throws Exception {
         FailoverCluster cluster = started();
         TestNode primary = cluster.primary();
@@ -128,7 +127,6 @@ final class RoleCommandsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_isolated_then_it_reports_that_it_is_a_standby() throws Exception {
         FailoverCluster cluster = started();
         assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
@@ -143,7 +141,6 @@ final class RoleCommandsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_lease_lapses_while_the_worker_restarts_then_the_role_stays_the_same() throws Exception {
         FailoverCluster cluster = started();
         TestNode primary = cluster.primary();
@@ -157,8 +154,6 @@ final class RoleCommandsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_the_postmaster_is_process_1_then_the_command_is_ignored() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(Data.SAME, Map.of("pgraft.role_command", "false"));
         TestNode node = closeAfterTest(cluster.cluster()).node(1);

@@ -16,15 +16,14 @@ import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.StalledClient;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
@@ -38,7 +37,7 @@ final class StalledClientTest extends ClusterTest {
     private static final String COMMITTED = "committed";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of(
             "max_standby_streaming_delay",
             "-1",
             "max_standby_archive_delay",
@@ -50,9 +49,7 @@ final class StalledClientTest extends ClusterTest {
             "wal_sender_timeout",
             "0",
             "pgraft.standby_timeout",
-            "1min",
-            "pgraft.election_timeout",
-            "3s"));
+            "1min"));
 
     /** Creates a table, and a role without privileges that may use it. */
     private static TestNode prepare(FailoverCluster cluster) throws Exception {
@@ -163,7 +160,6 @@ final class StalledClientTest extends ClusterTest {
 
     /** Replay is blocked most of the time, but its position advances fast. */
     @Test
-    @Tag("long")
     void when_much_wal_is_between_the_locks_that_clients_block_then_a_standby_takes_over(FailoverCluster cluster)
             throws Exception {
         assertEviction(cluster, "-1", """
@@ -246,7 +242,6 @@ final class StalledClientTest extends ClusterTest {
 
     /** The function compares for hours, and does not look for signals. */
     @Test
-    @Tag("long")
     void when_a_function_that_cannot_be_interrupted_blocks_replay_then_the_standby_restarts(FailoverCluster cluster)
             throws Exception {
         TestNode failed = prepare(cluster);
@@ -262,7 +257,6 @@ final class StalledClientTest extends ClusterTest {
 
     /** A scan locks a page of the index while it compares its entries. That must not look like a bug in replay. */
     @Test
-    @Tag("long")
     void when_scans_keep_a_page_locked_on_all_standbys_then_one_of_them_takes_over(FailoverCluster cluster)
             throws Exception {
         TestNode failed = prepare(cluster);
@@ -300,7 +294,6 @@ final class StalledClientTest extends ClusterTest {
 
     /** Replay waits until all processes have closed the files of the database, also those without a transaction. */
     @Test
-    @Tag("long")
     void when_a_stalled_backup_blocks_the_replay_of_drop_database_then_a_standby_takes_over(FailoverCluster cluster)
             throws Exception {
         TestNode failed = prepare(cluster);
@@ -315,7 +308,6 @@ final class StalledClientTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_process_delays_an_election_then_it_is_named_and_nobody_is_told_to_lose_data(FailoverCluster cluster)
             throws Exception {
         TestNode failed = prepare(cluster);
@@ -407,7 +399,6 @@ final class StalledClientTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_role_blocks_the_replay_for_which_its_commit_waits_then_a_switchover_ends_the_block(
             FailoverCluster cluster) throws Exception {
         TestNode old = prepare(cluster);
@@ -415,7 +406,6 @@ final class StalledClientTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_role_blocks_the_replay_for_which_its_commit_waits_then_a_shutdown_ends_its_session(
             FailoverCluster cluster) throws Exception {
         TestNode old = prepare(cluster);
@@ -439,7 +429,6 @@ final class StalledClientTest extends ClusterTest {
 
     /** The server sends a message for each constraint of the table that it drops in the commit. */
     @Test
-    @Tag("long")
     void when_a_client_does_not_read_the_messages_of_its_commit_then_a_switchover_ends_it(FailoverCluster cluster)
             throws Exception {
         TestNode old = prepare(cluster);

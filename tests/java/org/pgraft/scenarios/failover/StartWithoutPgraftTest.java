@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -23,7 +22,7 @@ final class StartWithoutPgraftTest extends ClusterTest {
             "the configuration files turn off pgraft or failover, so this server would not start again";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     /** Tries to start a stopped server, and returns what it logs. */
     private static String refusedStart(TestNode node) {

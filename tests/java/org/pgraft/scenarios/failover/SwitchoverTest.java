@@ -13,8 +13,10 @@ import java.util.Set;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
@@ -22,6 +24,9 @@ import org.pgraft.scenarios.ClusterTest;
 
 /** An operator makes another server the primary. */
 final class SwitchoverTest extends ClusterTest {
+    @RegisterExtension
+    static final PooledCluster CLUSTER = new PooledCluster();
+
     /** The server is handing over; it ends the session; it admits no clients; the connection has ended. */
     private static final Set<String> RETRYABLE = Set.of("40001", "57P01", "57P03", "08006");
 
@@ -68,9 +73,8 @@ final class SwitchoverTest extends ClusterTest {
 
     /** Like a session that is about to answer a commit, such a session is active, but has no snapshot. */
     @Test
-    void when_sessions_wait_for_keys_events_or_locks_then_a_switchover_does_not_wait_for_them() throws Exception {
-        FailoverCluster cluster = FailoverCluster.started(Map.of());
-        closeAfterTest(cluster.cluster());
+    void when_sessions_wait_for_keys_events_or_locks_then_a_switchover_does_not_wait_for_them(FailoverCluster cluster)
+            throws Exception {
         TestNode old = cluster.primary();
         try (Session holder = old.connect()) {
             holder.run("SELECT * FROM pgraft_lock('job', '1 hour')");
@@ -118,11 +122,8 @@ final class SwitchoverTest extends ClusterTest {
 
     /** For example, to install an update: the standbys first, the primary last. */
     @Test
-    @Tag("long")
-    void when_the_servers_are_restarted_one_after_the_other_then_clients_can_write_while_each_of_them_is_stopped()
-            throws Exception {
-        FailoverCluster cluster = FailoverCluster.started(Map.of());
-        closeAfterTest(cluster.cluster());
+    void when_the_servers_are_restarted_one_after_the_other_then_clients_can_write_while_each_of_them_is_stopped(
+            FailoverCluster cluster) throws Exception {
         List<TestNode> order = new ArrayList<>(cluster.standbys());
         order.add(cluster.primary());
 
@@ -141,7 +142,6 @@ final class SwitchoverTest extends ClusterTest {
 
     /** The new primary would otherwise keep all row versions since the switchover. */
     @Test
-    @Tag("long")
     void when_standbys_report_their_oldest_transaction_then_a_former_primary_forgets_it() throws Exception {
         FailoverCluster cluster =
                 FailoverCluster.started(Map.of("hot_standby_feedback", "on", "wal_receiver_status_interval", "1s"));
@@ -158,10 +158,8 @@ final class SwitchoverTest extends ClusterTest {
 
     /** So each client knows the outcome, and can repeat what has failed. */
     @Test
-    @Tag("processes")
-    void when_many_clients_commit_during_switchovers_then_errors_mean_that_nothing_was_committed() throws Exception {
-        FailoverCluster cluster = FailoverCluster.started(Map.of());
-        closeAfterTest(cluster.cluster());
+    void when_many_clients_commit_during_switchovers_then_errors_mean_that_nothing_was_committed(
+            FailoverCluster cluster) throws Exception {
         TableLoad load = TableLoad.during(cluster, 16, running -> {
             for (int i = 0; i < 3; i++) {
                 running.slowDown();

@@ -8,7 +8,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.faults.FaultyDisk;
@@ -16,8 +15,8 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.PausedReceivers;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -26,7 +25,7 @@ final class UnusablePrimaryTest extends ClusterTest {
     private static final String FAULT = "this server does not work normally";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     @Test
     void when_the_postmaster_hangs_then_a_standby_takes_over_and_the_old_primary_follows_when_it_continues(
@@ -50,7 +49,6 @@ final class UnusablePrimaryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_disk_of_the_data_becomes_read_only_then_a_standby_takes_over() throws Exception {
         FailoverCluster cluster = clusterWithFaultyDisks();
         TestNode unusable = cluster.primary();
@@ -64,7 +62,6 @@ final class UnusablePrimaryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_disk_of_the_wal_hangs_then_a_standby_takes_over() throws Exception {
         FailoverCluster cluster = clusterWithFaultyDisks();
         TestNode hung = cluster.primary();
@@ -84,7 +81,6 @@ final class UnusablePrimaryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_postmaster_hangs_during_a_switchover_then_the_sessions_continue(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

@@ -8,7 +8,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -17,7 +16,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.MachinesFixture;
 
 /** An application that owns the database {@code postgres} stops neither a command nor a repair. */
-@Tag("long")
 final class BlockedCommandsTest extends MachinesFixture {
     private String token;
 

@@ -24,7 +24,6 @@ import org.pgraft.harness.Owner;
 
 /** Follows docs/how-to/containers.md with the Compose file. */
 @Tag("cluster")
-@Tag("long")
 final class ComposeTest extends PackageFixture {
     private static final List<String> MEMBERS = List.of("n1", "n2", "n3");
     private static final String SHOP = "host=pooler user=app password=change-me dbname=app port=";

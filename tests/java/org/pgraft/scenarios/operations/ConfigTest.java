@@ -20,10 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Prometheus;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.SetUpBySettings;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
@@ -33,8 +33,7 @@ final class ConfigTest extends ConfigFixture {
     private static final String VERSION = "SELECT coalesce(max(version), 0) FROM pgraft.config_history";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("pgraft.election_timeout", "3s", "pgraft.command_timeout", "20s"));
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     private TestNode primary;
     private TestNode standby;

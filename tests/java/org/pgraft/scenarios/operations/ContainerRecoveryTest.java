@@ -13,7 +13,6 @@ import org.testcontainers.containers.wait.strategy.Wait;
 
 /** In a container, PostgreSQL is the first process, so a recovery must not stop it. */
 @Tag("cluster")
-@Tag("long")
 final class ContainerRecoveryTest extends PackageFixture {
     private static final String STREAMING = "SELECT count(*) FROM pgraft.failover_status WHERE state = 'streaming'";
 

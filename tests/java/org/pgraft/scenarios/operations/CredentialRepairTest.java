@@ -83,7 +83,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_role_of_the_members_is_changed_then_it_is_repaired() throws Exception {
         Login token = Login.ofToken(init());
         Login member = Login.ofMember(n1);
@@ -112,7 +111,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_fails_before_the_repair_then_its_successor_admits_the_standby() throws Exception {
         String token = init();
         joined(token);
@@ -130,7 +128,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_no_standby_receives_the_repair_then_it_exposes_no_commit_and_is_repeated() throws Exception {
         String token = init();
         joined(token);
@@ -160,7 +157,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_configuration_files_are_overwritten_then_the_lines_of_pgraft_return() throws Exception {
         shell(n1, "mkdir ../before && cp pg_hba.conf postgresql.conf ../before");
         init();
@@ -190,7 +186,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_server_has_the_key_of_an_image_then_it_uses_its_own_until_it_leaves() throws Exception {
         shell(n1, """
             openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=image -keyout server.key -out ssl-cert-snakeoil.pem
@@ -206,7 +201,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_an_application_holds_locks_then_the_commands_work() throws Exception {
         n1.rows("ALTER SYSTEM SET max_prepared_transactions = 2");
         Login token = Login.ofToken(init());
@@ -229,7 +223,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_user_waits_for_a_lock_on_the_roles_then_a_rotation_ends_that_session() throws Exception {
         Login token = Login.ofToken(init());
         n1.rows("CREATE ROLE mallory LOGIN");
@@ -247,7 +240,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_user_can_create_roles_then_it_gets_none_for_which_a_rotation_would_wait() throws Exception {
         init();
         n1.rows("CREATE ROLE mallory LOGIN CREATEROLE");
@@ -264,6 +256,7 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
+    @Tag("postgres17")
     void when_the_defaults_are_for_applications_then_the_commands_work() throws Exception {
         List<String> defaults = new ArrayList<>(List.of(
                 "statement_timeout = 1",
@@ -293,7 +286,6 @@ final class CredentialRepairTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_only_the_value_of_the_cluster_still_loads_pgraft_then_it_can_be_reset_after_the_repair()
             throws Exception {
         init();

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -16,7 +15,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The cluster follows a list of members, and a scheduler that stops servers does not end its majority. */
-@Tag("processes")
 final class DeclaredMembersClusterTest extends ClusterTest {
     private static final Map<String, String> SETTINGS =
             Map.of("pgraft.members_file", "../members", "pgraft.stop_wait", "5min");
@@ -51,6 +49,7 @@ final class DeclaredMembersClusterTest extends ClusterTest {
                 () -> node.truth("SELECT bool_or(health = 'unreachable') FROM pgraft_member_health()"));
         // The next round of its engine concludes that it is needed, which nothing shows before a shutdown.
         Thread.sleep(2000);
+        node.expectFailure();
         node.host()
                 .run(node.host().binaries() + "/pg_ctl", "-D", node.data(), "--no-wait", "stop")
                 .orFail("pg_ctl stop");
@@ -85,7 +84,6 @@ final class DeclaredMembersClusterTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_member_is_listed_removed_and_listed_again_then_it_returns_with_its_database() throws Exception {
         start();
         List<TestNode> first = List.copyOf(database.nodes());
@@ -105,7 +103,6 @@ final class DeclaredMembersClusterTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_two_members_wait_to_stop_then_only_one_stops_after_the_third_has_returned() throws Exception {
         start();
         List<TestNode> waiting = List.of(database.primary(), database.standbys().get(0));
@@ -125,7 +122,6 @@ final class DeclaredMembersClusterTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_only_copy_of_a_commit_is_lost_then_the_members_stay_as_they_are() throws Exception {
         start();
         TestNode primary = database.primary();

@@ -1,12 +1,9 @@
 package org.pgraft.scenarios.operations;
 
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The storage of the backups or of the WAL archive stops responding. */
-@Tag("long")
-@Tag("processes")
 final class HangingBackupsTest extends BackupFixture {
     @BeforeEach
     void backUpOneServer() throws Exception {

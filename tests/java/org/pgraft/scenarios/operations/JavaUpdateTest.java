@@ -3,7 +3,6 @@ package org.pgraft.scenarios.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -38,7 +37,6 @@ final class JavaUpdateTest extends ClusterTest {
         """;
 
     @Test
-    @Tag("long")
     void when_java_was_updated_without_a_restart_then_role_commands_and_copies_work() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
         closeAfterTest(cluster.cluster());

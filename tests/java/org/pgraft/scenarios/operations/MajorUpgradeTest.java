@@ -11,7 +11,6 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -139,7 +138,6 @@ final class MajorUpgradeTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_pg_upgrade_hangs_then_clients_continue_with_the_old_data_at_the_limit() throws Exception {
         assertReturns(load -> {
             upgrades.runUntilPgUpgrade("max_pause=45");

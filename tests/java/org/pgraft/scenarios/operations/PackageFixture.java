@@ -12,10 +12,9 @@ import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.ContainerBackend;
 import org.pgraft.harness.Output;
@@ -30,8 +29,9 @@ import org.testcontainers.containers.wait.strategy.Wait;
 import org.testcontainers.utility.DockerImageName;
 
 /** Builds the Debian packages and the container image, and starts containers that are removed after each test. */
+@Tag("containers")
 abstract class PackageFixture {
-    private static final long BUILD_SECONDS = 540;
+    private static final long BUILD_SECONDS = 1800;
     static final String ANY_PRIMARY = "host=n1,n2,n3 user=postgres dbname=postgres target_session_attrs=read-write";
 
     static String bare;
@@ -41,8 +41,6 @@ abstract class PackageFixture {
 
     @BeforeAll
     static void build() {
-        Assumptions.assumeTrue(
-                BackendKind.current() == BackendKind.CONTAINERS, "the package is built and installed in containers");
         ContainerBackend.removeAbandoned(DockerClientFactory.instance().client());
         String output = Command.run(
                         List.of(Path.of("tests/container/package")

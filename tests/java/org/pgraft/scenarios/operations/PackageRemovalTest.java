@@ -8,14 +8,12 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.Output;
 
 /** The script that refuses the removal of the package. {@link PackageTest} runs it through apt. */
-@Tag("processes")
 final class PackageRemovalTest {
     private static final String PREAMBLE = """
         cd "$0"

@@ -127,7 +127,6 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
-    @Tag("long")
     void when_three_containers_start_then_they_form_a_cluster_that_survives_address_changes() throws Exception {
         Network network = network();
         List<GenericContainer<?>> members = members(network, "off");
@@ -166,7 +165,6 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_container_of_the_primary_is_killed_or_hands_over_then_another_takes_over() throws Exception {
         List<GenericContainer<?>> members = members(network(), "on");
         GenericContainer<?> last = members.get(2);
@@ -241,7 +239,6 @@ final class PackageTest extends PackageFixture {
     }
 
     @Test
-    @Tag("long")
     void when_all_servers_are_deleted_then_new_ones_can_start_over() throws Exception {
         Network network = network();
         List<GenericContainer<?>> machines =

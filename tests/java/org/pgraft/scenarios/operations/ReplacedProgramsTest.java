@@ -9,12 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
@@ -26,7 +23,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Other versions are installed while the servers run. They share a private copy of PostgreSQL and pgraft. */
-@Tag("processes")
 final class ReplacedProgramsTest extends ClusterTest {
     /** The copy is deleted with the staged server. */
     private static final String COPY = """
@@ -60,7 +56,6 @@ final class ReplacedProgramsTest extends ClusterTest {
 
     @BeforeEach
     void copyServer() {
-        Assumptions.assumeFalse(BackendKind.current() == BackendKind.CONTAINERS, "needs local servers");
         root = shell(COPY, Build.plain().binaries());
         libraries = root + shell("$PG_CONFIG --pkglibdir");
         build = new Build(root + shell("$PG_CONFIG --bindir"), Build.plain().disk());
@@ -90,7 +85,6 @@ final class ReplacedProgramsTest extends ClusterTest {
 
     /** The engine loads some native libraries and resources only when it becomes a member. */
     @Test
-    @Tag("long")
     void when_the_jars_of_a_waiting_node_are_replaced_then_it_can_become_a_member() throws Exception {
         TestCluster cluster = cluster(1);
         TestNode node = cluster.addWaitingNode();
@@ -106,7 +100,6 @@ final class ReplacedProgramsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_pgraft_is_upgraded_under_load_then_the_old_version_runs_until_a_rolling_restart() throws Exception {
         Build newer = PatchedBuild.of(PatchedBuild.NEXT_VERSION, Build.plain());
         FailoverCluster cluster = FailoverCluster.started(Map.of(), build);
@@ -144,7 +137,6 @@ final class ReplacedProgramsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_postgres_or_java_is_replaced_on_a_server_then_only_this_server_restarts() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(FailoverCluster.Data.SAME, Map.of());
         closeAfterTest(cluster.cluster());

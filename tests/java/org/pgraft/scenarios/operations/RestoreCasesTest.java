@@ -17,10 +17,8 @@ import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.Disks;
 
 /** Restores with several timelines, with failures, and with objects that have changed since the backup. */
-@Tag("processes")
 final class RestoreCasesTest extends BackupFixture {
     @Test
-    @Tag("long")
     void when_a_cluster_is_restored_again_then_each_time_has_the_data_that_clients_saw_then() throws Exception {
         start();
         backUp("monday");
@@ -47,7 +45,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_tablespaces_have_changed_then_a_trial_leaves_them_alone_and_a_restore_brings_them_back()
             throws Exception {
         start();
@@ -81,7 +78,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_backup_is_unusable_or_the_restore_is_canceled_then_the_primary_continues() throws Exception {
         start();
         backUp("monday");
@@ -150,7 +146,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_no_server_can_become_the_primary_then_an_empty_one_restores_the_whole_archive() throws Exception {
         start();
         backUp("monday");
@@ -182,7 +177,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_pooler_is_newer_than_the_target_then_its_agent_can_still_log_in() throws Exception {
         start();
         backUp("monday");
@@ -200,7 +194,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_credentials_were_rotated_since_the_target_then_only_the_present_ones_work() throws Exception {
         final Machines machines = init();
         final TestNode first = cluster.primary();
@@ -225,7 +218,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_all_machines_are_lost_then_a_new_cluster_restores_the_backup_and_continues_the_archive()
             throws Exception {
         init();
@@ -250,7 +242,6 @@ final class RestoreCasesTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_pgbackrest_has_the_backup_then_it_restores_the_primary_and_fills_the_standbys() throws Exception {
         start();
         createTablespace("fast");

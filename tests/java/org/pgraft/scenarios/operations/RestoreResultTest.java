@@ -6,7 +6,6 @@ import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.time.Instant;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.docs.ArchiveCleanup;
 import org.pgraft.harness.Await;
@@ -16,7 +15,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 
 /** A restore succeeds only if its result has what the operator has asked for. */
-@Tag("processes")
 final class RestoreResultTest extends BackupFixture {
     private Machines machines;
 
@@ -53,7 +51,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_does_not_archive_then_the_restore_fails_until_it_does() throws Exception {
         backUp("monday");
         configure("archive_command=");
@@ -67,7 +64,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_new_cluster_meets_a_faulty_archive_then_the_restore_fails_until_it_is_repaired() throws Exception {
         backUp("monday");
         archiveOrder("boat");
@@ -96,7 +92,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_repository_of_pgbackrest_has_a_gap_then_a_new_cluster_notices_it() throws Exception {
         final String command = backUpWithPgBackRest();
         final String middle = archiveOrder("boat");
@@ -113,7 +108,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_next_commit_after_the_time_drops_a_database_then_the_restore_brings_it_back() throws Exception {
         sql("CREATE DATABASE shop");
         backUp("monday");
@@ -132,7 +126,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_clients_could_not_use_a_restored_database_then_the_present_data_stays() throws Exception {
         sql("CREATE DATABASE half", "CREATE DATABASE abroad", "CREATE TABLE lost (item text)", "CHECKPOINT");
         shell("rm " + cluster.primary().data() + "/" + cluster.primary().text("SELECT pg_relation_filepath('lost')"));
@@ -162,7 +155,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_no_table_can_be_checked_afterwards_then_the_command_fails_until_one_can() throws Exception {
         final TestNode server = cluster.primary();
         configure("max_prepared_transactions=1");
@@ -187,7 +179,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_restore_ends_at_a_gap_then_a_standby_still_uses_the_backup() throws Exception {
         final TestNode first = cluster.primary();
         final TestNode second = machines.add();
@@ -205,7 +196,6 @@ final class RestoreResultTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_archive_is_cleaned_after_a_restore_then_the_newest_backup_can_be_restored() throws Exception {
         backUp("monday");
         final String time = order("boat");

@@ -8,7 +8,6 @@ import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -17,8 +16,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.Disks;
 
 /** Trials and copies do not harm production, and missing backups are reported before somebody needs them. */
-@Tag("long")
-@Tag("processes")
 final class RestoreSafetyTest extends BackupFixture {
     private static final String ENABLED = "SELECT subenabled FROM pg_subscription";
     private static final String PRICES = "SELECT count(*) FROM prices";

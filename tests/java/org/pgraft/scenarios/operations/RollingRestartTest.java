@@ -30,8 +30,10 @@ import org.pgraft.node.tls.TestAuthority;
 
 /** One call restarts all servers. */
 final class RollingRestartTest extends ConfigFixture {
+    /** The test with the tag "timing" needs generous timeouts, too. */
     private static final Map<String, String> SETTINGS =
-            Map.of("pgraft.election_timeout", "2s", "pgraft.pooler_timeout", "30s", "pgraft.command_timeout", "20s");
+            Map.of("pgraft.election_timeout", "3s", "pgraft.command_timeout", "20s", "pgraft.pooler_timeout", "30s");
+
     private static final String LIBRARIES = "shared_preload_libraries";
 
     private void start(int size, Consumer<List<TestNode>> prepare) throws Exception {
@@ -59,9 +61,9 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("alone") // sixty starts under load
+    @Tag("timing") // sixty starts under load
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("long")
     void when_twenty_changes_need_a_restart_then_no_client_of_the_pooler_sees_an_error() throws Exception {
         assertNoErrors(20);
     }
@@ -170,7 +172,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_start_by_hand_fails_or_crashes_then_the_server_falls_back_too() throws Exception {
         start();
         preloadLibrary();
@@ -191,7 +192,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_recovery_or_the_engine_fails_with_new_settings_then_the_server_falls_back() throws Exception {
         start(1, nodes -> nodes.get(0).set("max_replication_slots", "40"));
         TestNode only = cluster.primary();
@@ -249,7 +249,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_member_fails_during_a_restart_then_the_others_wait_for_it() throws Exception {
         start();
         TestNode failing = cluster.standbys().get(0);
@@ -275,7 +274,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_setting_changes_during_a_restart_then_the_servers_that_are_done_restart_again() throws Exception {
         start();
         TestNode primary = cluster.primary();
@@ -304,7 +302,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_others_are_a_witness_and_a_delayed_standby_then_the_primary_restarts_in_place() throws Exception {
         start(3, nodes -> {
             nodes.get(1).set("pgraft.witness", "on");
@@ -324,7 +321,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_durability_changes_and_a_server_joins_then_all_have_the_settings() throws Exception {
         start();
         changeAndRestart("pgraft.durability", "async");
@@ -344,7 +340,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     @SetUpBySettings
     void when_tls_is_enabled_for_the_cluster_then_no_step_can_be_left_out(@TempDir Path directory) throws Exception {
         start();
@@ -363,7 +358,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_fenced_then_an_order_still_tries_to_reach_the_leader() throws Exception {
         start();
         TestNode primary = cluster.primary();
@@ -380,7 +374,6 @@ final class RollingRestartTest extends ConfigFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_new_cluster_is_formed_from_the_files_then_it_keeps_their_configuration() throws Exception {
         start(1, nodes -> {});
         TestNode only = cluster.primary();

@@ -6,11 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.Map;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
-import org.pgraft.harness.BackendKind;
 import org.pgraft.harness.Build;
 import org.pgraft.harness.PatchedBuild;
 import org.pgraft.harness.Session;
@@ -23,8 +20,6 @@ import org.pgraft.scenarios.ClusterTest;
  * An upgrade to an invented next version without failover, and members that go back too late.
  * {@link PackageUpgradeTest} has the usual procedure.
  */
-@Tag("long")
-@Tag("processes")
 final class RollingUpgradeTest extends ClusterTest {
     private static final String CONFIRM = "SELECT pgraft_confirm_version('1.1')";
 
@@ -33,7 +28,6 @@ final class RollingUpgradeTest extends ClusterTest {
 
     @Test
     void when_members_go_back_after_the_confirmation_then_they_stop_and_can_return() throws Exception {
-        Assumptions.assumeFalse(BackendKind.current() == BackendKind.CONTAINERS, "needs local servers");
         Build older = Build.plain();
         Build newer = PatchedBuild.of(PatchedBuild.NEXT_VERSION, older);
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of(), older));

@@ -17,7 +17,6 @@ import org.pgraft.scenarios.ClusterTest;
 
 /** The committed samples of files in the data directory that only C code and the doctor read. */
 @Tag("ci")
-@Tag("processes")
 final class ServerFilesTest extends ClusterTest {
     @Test
     void when_a_server_has_the_committed_files_then_it_starts_and_uses_them() throws Exception {

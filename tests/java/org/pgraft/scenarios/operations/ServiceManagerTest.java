@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -104,7 +103,6 @@ final class ServiceManagerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_postmaster_is_killed_or_the_machine_restarts_then_the_service_manager_returns_the_server()
             throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());

@@ -12,7 +12,6 @@ import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.NewCopies;
 
 /** With {@code pgraft.base_backup}, a standby gets its files from a backup and the archive. */
-@Tag("processes")
 final class StandbyFromBackupTest extends BackupFixture {
     @BeforeEach
     void startWithBackup() throws Exception {
@@ -62,7 +61,6 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_only_the_archive_has_the_wal_after_a_new_copy_then_the_copy_is_kept_until_it_is_delivered()
             throws Exception {
         final TestNode standby = cluster.standbys().get(0);
@@ -75,7 +73,6 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_wal_after_a_new_copy_is_lost_then_the_command_in_the_hint_makes_another_one() throws Exception {
         final TestNode primary = cluster.primary();
         final TestNode standby = cluster.standbys().get(0);
@@ -90,7 +87,6 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_restore_command_hangs_until_its_time_limit_then_the_standby_copies_the_primary() throws Exception {
         final TestNode standby = cluster.standbys().get(0);
         configure("restore_command=timeout -s KILL 1 sleep 600");
@@ -103,7 +99,6 @@ final class StandbyFromBackupTest extends BackupFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_archive_has_a_gap_or_the_backup_is_foreign_then_the_standby_copies_the_primary_once()
             throws Exception {
         final TestNode primary = cluster.primary();

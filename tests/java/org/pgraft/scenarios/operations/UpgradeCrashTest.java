@@ -111,43 +111,36 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.PRIMARY, false);
     }
 
     @Test
-    @Tag("long")
     void when_the_source_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.SOURCE, false);
     }
 
     @Test
-    @Tag("long")
     void when_the_third_server_is_killed_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.THIRD, false);
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.PRIMARY, true);
     }
 
     @Test
-    @Tag("long")
     void when_the_source_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.SOURCE, true);
     }
 
     @Test
-    @Tag("long")
     void when_the_third_server_loses_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.THIRD, true);
     }
 
     @Test
-    @Tag("long")
     void when_all_servers_lose_power_at_each_step_then_no_commit_is_lost() throws Exception {
         failAtEachStep(Who.ALL, true);
     }
@@ -185,7 +178,6 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_server_stays_down_then_the_others_return_before_the_deciding_entry_and_complete_after_it()
             throws Exception {
         startWithFaultyDisks(false);
@@ -212,7 +204,6 @@ final class UpgradeCrashTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_server_starts_more_slowly_than_its_worker_then_the_upgrade_waits_for_it() throws Exception {
         startWithFaultyDisks(true);
         attempt(Point.FLUSHING, Who.SOURCE);

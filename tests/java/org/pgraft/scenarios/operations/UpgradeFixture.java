@@ -22,16 +22,9 @@ import org.pgraft.scenarios.Step;
 
 /** What the tests of major upgrades have in common. */
 abstract class UpgradeFixture extends ClusterTest {
-    /** pg_upgrade keeps the machine busy, which must not cause a failover. */
-    private static final Map<String, String> PATIENT = Map.of(
-            "pgraft.election_timeout",
-            "3s",
-            "pgraft.pooler_timeout",
-            "30s",
-            "pgraft.command_timeout",
-            "15s",
-            "pgraft.log_level",
-            "info");
+    /** pg_upgrade keeps the machine busy, so the transactions of poolers can take long. */
+    private static final Map<String, String> PATIENT =
+            Map.of("pgraft.pooler_timeout", "30s", "pgraft.log_level", "info");
 
     FailoverCluster cluster;
     Upgrades upgrades;

@@ -94,7 +94,7 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
+    @Tag("postgres17")
     void when_the_reader_of_a_slot_confirms_rarely_then_the_rehearsal_fails_until_it_confirms_each_second()
             throws Exception {
         create(2, Map.of("wal_level", "logical"));
@@ -148,7 +148,6 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_an_extension_has_no_update_path_then_the_upgrade_works_after_it_is_dropped() throws Exception {
         create(1, Map.of());
         start(0);
@@ -162,7 +161,6 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_new_release_lacks_an_extension_then_each_member_reports_it_until_it_is_dropped() throws Exception {
         create(2, Map.of());
         start(1);
@@ -183,7 +181,6 @@ final class UpgradeRehearsalTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_only_member_lacks_disk_space_then_it_is_upgraded_after_space_was_freed() throws Exception {
         create(1, Map.of());
         TestNode node = cluster.nodes().get(0);

@@ -71,7 +71,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_member_cannot_read_a_table_afterwards_then_the_command_fails_until_it_has_a_new_copy()
             throws Exception {
         create(3, Map.of());
@@ -97,7 +96,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_new_release_changes_the_rules_for_text_then_indexes_are_named_until_they_are_rebuilt()
             throws Exception {
         assumeUpgradeFrom17();
@@ -135,7 +133,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_icu_can_have_changed_then_its_indexes_are_named_also_after_a_later_upgrade() throws Exception {
         create(1, Map.of());
         startWith(0);
@@ -163,7 +160,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_slots_and_subscriptions_need_settings_that_only_the_new_release_has_then_all_members_get_them()
             throws Exception {
         assumeUpgradeFrom17();
@@ -206,7 +202,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_roles_could_not_log_in_afterwards_then_the_rehearsal_fails_until_the_cause_is_removed() throws Exception {
         assumeUpgradeFrom17();
         create(1, Map.of());
@@ -227,7 +222,7 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
+    @Tag("postgres17")
     void when_a_role_can_become_a_superuser_then_the_rehearsal_fires_no_trigger_as_this_role() throws Exception {
         create(1, Map.of());
         startWith(0);
@@ -243,7 +238,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_update_of_an_extension_would_fail_then_the_rehearsal_fails_until_the_cause_is_removed()
             throws Exception {
         create(1, Map.of());
@@ -262,8 +256,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_the_update_of_an_extension_depends_on_rows_then_its_failure_is_no_success() throws Exception {
         create(1, Map.of());
         startWith(0);
@@ -293,7 +285,6 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
-    @Tag("long")
     void when_each_login_to_a_database_gets_a_warning_then_that_is_not_taken_for_a_result() throws Exception {
         create(1, Map.of());
         startWith(0);

@@ -27,7 +27,6 @@ import org.pgraft.scenarios.Disks;
 import org.pgraft.scenarios.Folders;
 
 /** Major upgrades of clusters with other members, settings and users than the usual ones. */
-@Tag("long")
 final class UpgradeVariantsTest extends UpgradeFixture {
     @Test
     @SetUpBySettings
@@ -204,6 +203,7 @@ final class UpgradeVariantsTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("postgres17")
     void when_the_owner_of_a_database_is_hostile_then_it_gains_no_privileges_and_cannot_keep_clients_waiting()
             throws Exception {
         create(2, UnusualDefaults.with(Map.of()));

@@ -6,7 +6,6 @@ import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -14,8 +13,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.Folders;
 
 /** After a loss of members or their files, the operator does what each hint says, and loses no more than it says. */
-@Tag("long")
-@Tag("processes")
 final class LossHintsTest extends SitesFixture {
     private static void restart(TestNode node) throws Exception {
         node.stop("fast");

@@ -13,7 +13,6 @@ import org.pgraft.harness.Machines;
 import org.pgraft.harness.TestNode;
 
 /** Machines get new addresses. Each one joins with an additional address, loses it, and moves to its usual one. */
-@Tag("processes")
 final class MoveTest extends SitesFixture {
     private static String formerAddress(TestNode node) {
         return node.host().address().replaceFirst("\\d+$", Integer.toString(200 + node.number()));
@@ -73,7 +72,6 @@ final class MoveTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_named_member_restarts_during_a_move_then_the_command_waits_for_it() throws Exception {
         token = Machines.token(pgraft(n1, "init", "--yes", withFormerAddress(n1)));
         TestNode n2 = joinedAtFormerAddress();
@@ -93,7 +91,6 @@ final class MoveTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_machine_is_cloned_then_the_clone_cannot_move_while_the_member_runs() throws Exception {
         form(3, 0);
         TestNode n3 = a.get(2);

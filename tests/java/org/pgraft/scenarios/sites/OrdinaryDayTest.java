@@ -4,13 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.TestNode;
 
 /** The usual work of an operator, before and after a recovery. Each site has one member. */
-@Tag("processes")
-@Tag("long")
 final class OrdinaryDayTest extends SitesFixture {
     @Test
     void when_a_site_would_miss_a_rotation_then_neither_command_leads_to_two_primaries() throws Exception {

@@ -8,7 +8,6 @@ import static org.pgraft.harness.Machines.pgraft;
 
 import java.util.List;
 import java.util.regex.Matcher;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -17,8 +16,6 @@ import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 
 /** Another site or the WAL archive has commits that the next primary would lack. The operator follows each hint. */
-@Tag("processes")
-@Tag("long")
 final class OtherCopiesTest extends SitesFixture {
     private String archive;
     private String backups;

@@ -7,7 +7,6 @@ import static org.pgraft.harness.Machines.pgraft;
 import java.util.List;
 import java.util.concurrent.Callable;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
@@ -17,8 +16,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 
 /** A pooler that was given one address follows the members, its site and a recovery. */
-@Tag("long")
-@Tag("processes")
 final class PoolerMembersTest extends SitesFixture {
     private static final String SERVER = "SELECT host(inet_server_addr()) || ':' || inet_server_port()";
 

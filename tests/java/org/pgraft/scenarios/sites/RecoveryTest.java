@@ -19,7 +19,6 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /** The survivors continue after the majority is lost, and the lost members return. */
-@Tag("processes")
 final class RecoveryTest extends SitesFixture {
     @Test
     @Tag("ci")
@@ -73,7 +72,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_survivor_accepts_no_session_then_it_recovers_all_the_same() throws Exception {
         form(1, 1);
         TestNode n2 = b.get(0);
@@ -92,7 +90,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_active_site_starts_without_the_other_one_then_it_waits_until_an_operator_decides() throws Exception {
         form(1, 1);
         disconnectSites();
@@ -113,8 +110,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("alone") // six servers
     void when_a_site_is_destroyed_and_returns_then_it_never_has_a_primary_and_can_take_over_again() throws Exception {
         form(3, 3);
         TestNode n4 = b.get(0);
@@ -153,7 +148,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_two_of_three_machines_are_reinstalled_then_the_survivor_continues_and_they_join_again() throws Exception {
         form(3, 0);
         TestNode n2 = a.get(1);
@@ -183,7 +177,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_two_survivors_recover_without_each_other_then_the_later_one_wins_and_the_other_keeps_its_commits()
             throws Exception {
         form(1, 2);
@@ -210,7 +203,6 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_old_site_has_archived_later_timelines_then_a_backup_still_leads_to_the_new_primary()
             throws Exception {
         form(1, 1);

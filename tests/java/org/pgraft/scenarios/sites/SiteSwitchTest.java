@@ -26,7 +26,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 
 /** A second site follows without a vote, and takes over as planned. */
-@Tag("processes")
 final class SiteSwitchTest extends SitesFixture {
     @Test
     @Tag("ci")
@@ -68,7 +67,6 @@ final class SiteSwitchTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_site_is_read_only_then_it_neither_takes_over_nor_is_asked_after_a_cold_start() throws Exception {
         form(1, 0);
         TestNode n2 = machines.add();
@@ -89,7 +87,6 @@ final class SiteSwitchTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_site_is_cut_off_then_its_lag_is_shown_and_a_rolling_restart_leaves_it_out() throws Exception {
         String endpoint = Prometheus.enableMetrics(List.of(n1)).get(n1);
         n1.reload();
@@ -117,7 +114,7 @@ final class SiteSwitchTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
+    @Tag("timing")
     void when_the_sites_are_too_far_apart_for_the_timeouts_then_a_switch_is_refused() throws Exception {
         assumeTrue(Distance.obstacle(n1.host()).isEmpty());
         form(1, 1);
@@ -141,7 +138,6 @@ final class SiteSwitchTest extends SitesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_member_has_just_started_and_cannot_connect_to_the_new_site_then_a_switch_is_refused() throws Exception {
         form(3, 1);
         TestNode n2 = a.get(1);
@@ -157,10 +153,10 @@ final class SiteSwitchTest extends SitesFixture {
 
     @ParameterizedTest
     @ValueSource(ints = {3, 1})
-    @Tag("long")
-    @Tag("alone") // six servers
+    @Tag("timing") // six servers
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
     @SuppressWarnings("SystemOut") // the pauses are a measurement
+    @Tag("long")
     void when_distant_sites_switch_ten_times_then_the_clients_of_a_pooler_get_no_error(int atB) throws Exception {
         assumeTrue(Distance.obstacle(n1.host()).isEmpty());
         form(3, atB);

@@ -8,7 +8,6 @@ import static org.pgraft.harness.Machines.pgraft;
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.faults.FaultyDisk;
 import org.pgraft.harness.Await;
@@ -17,8 +16,6 @@ import org.pgraft.harness.TableLoad;
 import org.pgraft.harness.TestNode;
 
 /** A member, a disk or a connection is stuck, but not dead. */
-@Tag("processes")
-@Tag("long")
 final class StuckSiteTest extends SitesFixture {
     @Test
     void when_the_new_site_freezes_during_a_switch_then_the_primary_continues_until_it_returns() throws Exception {

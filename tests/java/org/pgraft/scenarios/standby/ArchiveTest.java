@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -31,7 +31,7 @@ final class ArchiveTest extends ClusterTest {
     private static final String RESTORE_COMMAND = "cp ../archive/%f %p";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of(
             "archive_mode",
             "on",
             "archive_command",
@@ -166,7 +166,6 @@ final class ArchiveTest extends ClusterTest {
     }
 
     @Test
-    @Tag("processes")
     void when_a_server_stops_its_engine_while_restore_command_hangs_then_the_command_ends(FailoverCluster cluster)
             throws Exception {
         TestNode standby = cluster.standbys().get(0);
@@ -185,7 +184,6 @@ final class ArchiveTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_servers_fail_and_switch_over_then_the_archive_has_all_files_and_timelines(FailoverCluster cluster)
             throws Exception {
         List<String> names = new ArrayList<>(completeFiles(cluster, 2));

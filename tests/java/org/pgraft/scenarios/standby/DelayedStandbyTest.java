@@ -102,7 +102,6 @@ final class DelayedStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_changes_then_the_delayed_standby_and_its_sessions_continue() throws Exception {
         FailoverCluster cluster = started();
         TestNode delayed = cluster.nodes().get(2);
@@ -141,7 +140,6 @@ final class DelayedStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_delayed_standby_exists_before_the_cluster_then_the_first_primary_does_not_wait_for_it()
             throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(3, FailoverCluster.Data.SAME, Map.of(), Build.plain());
@@ -174,7 +172,6 @@ final class DelayedStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_is_delayed_or_paused_then_reinit_asks_before_it_gives_up_the_deleted_rows() throws Exception {
         FailoverCluster cluster = started();
         TestNode delayed = cluster.nodes().get(2);

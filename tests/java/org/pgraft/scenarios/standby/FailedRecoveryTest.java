@@ -8,13 +8,12 @@ import java.sql.SQLException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 import org.pgraft.scenarios.Folders;
@@ -22,7 +21,7 @@ import org.pgraft.scenarios.Folders;
 /** A server whose recovery fails keeps its files and its vote, and continues when the cause is gone. */
 final class FailedRecoveryTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of("wal_level", "logical"));
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of("wal_level", "logical"));
 
     /** Returns why a server has failed, or null. */
     private static String failure(FailoverCluster cluster, TestNode node) throws Exception {
@@ -53,7 +52,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_directory_is_missing_on_all_standbys_then_they_wait_for_it(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         List<TestNode> standbys = cluster.standbys();
@@ -99,7 +97,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_has_worked_between_two_failures_then_the_pause_does_not_grow(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -156,7 +153,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // OperatorTest also replaces the files of a standby
     void when_the_files_of_a_standby_are_damaged_then_an_operator_replaces_them(FailoverCluster cluster)
             throws Exception {
         TestNode broken = cluster.standbys().get(0);
@@ -180,7 +176,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_disk_of_pg_wal_is_missing_then_the_server_waits_for_it(FailoverCluster cluster) throws Exception {
         TestNode standby = cluster.standbys().get(0);
         killStartupProcess(standby);
@@ -191,7 +186,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_no_process_can_be_created_then_the_server_tries_again(FailoverCluster cluster) throws Exception {
         TestNode standby = cluster.standbys().get(0);
         long process = startupProcess(standby);
@@ -205,7 +199,6 @@ final class FailedRecoveryTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_setting_prevents_recovery_then_the_server_waits_for_the_right_one(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -278,7 +271,6 @@ final class FailedRecoveryTest extends ClusterTest {
 
     /** Its votes are lost, so it could vote twice. */
     @Test
-    @Tag("long")
     void when_the_pgraft_directory_is_missing_too_then_the_server_does_not_vote(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

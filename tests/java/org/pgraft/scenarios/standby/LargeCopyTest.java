@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
-import org.pgraft.harness.SharedFailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
@@ -22,14 +21,11 @@ import org.pgraft.scenarios.Folders;
 import org.pgraft.scenarios.NewCopies;
 
 /** A standby comes back although the database is large, compared with its disk and with the WAL that is kept. */
-@Tag("long")
-@Tag("processes")
 final class LargeCopyTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of(
             "max_slot_wal_keep_size", "128MB",
-            "min_wal_size", "32MB",
-            "pgraft.election_timeout", "2s"));
+            "min_wal_size", "32MB"));
 
     /** Returns the hint for a server that has failed for a reason. */
     private static String awaitFailure(FailoverCluster cluster, TestNode node, String reason) throws Exception {

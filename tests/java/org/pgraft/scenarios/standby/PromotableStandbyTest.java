@@ -9,14 +9,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -26,8 +25,8 @@ final class PromotableStandbyTest extends ClusterTest {
     private static final String DELAY = "delay_promotion";
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED =
-            new SharedFailoverCluster(Map.of("recovery_end_command", "test ! -e " + DELAY + " || sleep 3600"));
+    static final PooledCluster CLUSTER =
+            new PooledCluster(Map.of("recovery_end_command", "test ! -e " + DELAY + " || sleep 3600"));
 
     private static boolean canBeRead(TestNode node) {
         try (Session session = node.connect("postgres", 2, 2)) {
@@ -105,7 +104,6 @@ final class PromotableStandbyTest extends ClusterTest {
 
     /** PostgreSQL connects again only when replay needs more WAL. */
     @Test
-    @Tag("long")
     void when_standbys_lose_their_connection_while_replay_is_paused_then_they_stream_again_and_one_takes_over(
             FailoverCluster cluster) throws Exception {
         TestNode failed = cluster.primary();
@@ -196,7 +194,6 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_cannot_be_read_then_an_operator_can_make_it_the_primary(FailoverCluster cluster)
             throws Exception {
         TestNode failed = cluster.primary();
@@ -244,7 +241,6 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_promotion_does_not_end_then_another_server_is_promoted(FailoverCluster cluster) throws Exception {
         TestNode hung = awaitHangingPromotion(cluster);
         assertNotEquals(hung, cluster.primary());
@@ -253,12 +249,12 @@ final class PromotableStandbyTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // other tests cover missing files, and a promotion that does not end
     void when_the_files_of_a_server_disappear_during_its_promotion_then_another_one_is_promoted(FailoverCluster cluster)
             throws Exception {
         TestNode failed = cluster.primary();
         TestNode hung = awaitHangingPromotion(cluster);
         String away = hung.data() + ".away";
+        hung.expectFailure();
         hung.host().run("mv", hung.data(), away).orFail("mv");
         // without it, no server is known to have all commits
         cluster.start(failed);
@@ -271,7 +267,6 @@ final class PromotableStandbyTest extends ClusterTest {
 
     /** It is not possible to look for user data then. */
     @Test
-    @Tag("long")
     void when_a_server_that_cannot_be_read_is_adopted_then_it_becomes_the_first_primary() throws Exception {
         FailoverCluster cluster = FailoverCluster.prepared(Data.SEPARATE, Map.of());
         closeAfterTest(cluster.cluster());

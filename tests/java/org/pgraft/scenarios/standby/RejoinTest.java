@@ -14,8 +14,8 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.PausedReceivers;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.Standby;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.UnusualDefaults;
@@ -32,7 +32,7 @@ final class RejoinTest extends ClusterTest {
      * pages in the WAL.
      */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(UnusualDefaults.with(
+    static final PooledCluster CLUSTER = new PooledCluster(UnusualDefaults.with(
             Map.of("pgraft.standby_timeout", "5s", "full_page_writes", "off", "max_prepared_transactions", "2")));
 
     private static void createItems(FailoverCluster cluster) throws Exception {
@@ -151,7 +151,6 @@ final class RejoinTest extends ClusterTest {
 
     /** Without the database {@code postgres}, and with messages in another language. */
     @Test
-    @Tag("long")
     void when_the_primary_cannot_read_a_file_then_the_reason_is_shown_and_nothing_is_changed(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
@@ -203,7 +202,6 @@ final class RejoinTest extends ClusterTest {
 
     /** pg_rewind copies pg_control, which says that all pages have checksums, but not all pages. */
     @Test
-    @Tag("long") // other tests cover a copy instead of a rewind
     void when_only_the_new_primary_has_data_checksums_then_the_old_one_copies_it(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
@@ -246,7 +244,6 @@ final class RejoinTest extends ClusterTest {
 
     /** PostgreSQL completes the first checkpoint of a new primary only after minutes. */
     @Test
-    @Tag("processes") // pg_rewind needs this checkpoint only in PostgreSQL 15, and the containers have 17
     void when_a_new_primary_fails_before_its_first_checkpoint_then_it_is_rewound(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
@@ -267,7 +264,6 @@ final class RejoinTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_server_is_killed_while_it_is_rewound_then_it_copies_the_primary(FailoverCluster cluster)
             throws Exception {
         assumeTrue(cluster.cluster().isolationObstacle().isEmpty(), "the network cannot be cut");
@@ -295,7 +291,6 @@ final class RejoinTest extends ClusterTest {
 
     /** For example because an operator restarts it, or the machine. */
     @Test
-    @Tag("long")
     void when_a_server_is_stopped_while_pg_rewind_only_reads_then_it_is_rewound_later(FailoverCluster cluster)
             throws Exception {
         createItems(cluster);
@@ -353,7 +348,6 @@ final class RejoinTest extends ClusterTest {
 
     /** Replay can be far behind after a restart, after a full disk, or while it is paused. */
     @Test
-    @Tag("long")
     void when_the_primary_has_removed_wal_that_a_standby_has_not_replayed_then_the_standby_uses_its_own(
             FailoverCluster cluster) throws Exception {
         createItems(cluster);

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -17,7 +17,7 @@ import org.pgraft.scenarios.ClusterTest;
 abstract class ReplicationHazardsFixture extends ClusterTest {
     /** The recovery settings remain from an old restore. They must have no effect on any test. */
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of(
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of(
             "recovery_target_time",
             "2020-01-01",
             "recovery_target_action",

@@ -9,7 +9,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -257,7 +256,6 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
 
     /** PostgreSQL accepts these settings, and ends at the next start. */
     @Test
-    @Tag("long")
     void when_the_primary_lacks_what_a_start_needs_then_it_remains_the_primary(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -285,7 +283,6 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
 
     /** First the setting changes without a reload. Later the library disappears, and the setting stays the same. */
     @Test
-    @Tag("long")
     void when_a_preloaded_library_is_not_installed_then_a_switchover_waits_and_the_doctor_advises_no_restart(
             FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
@@ -369,7 +366,6 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
 
     /** The process would keep the replication slot of the standby until somebody continues it. */
     @Test
-    @Tag("long")
     void when_a_wal_sender_is_stopped_with_a_signal_then_its_standby_can_connect_again(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();

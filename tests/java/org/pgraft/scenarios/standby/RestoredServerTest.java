@@ -152,7 +152,6 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_only_standby_with_a_commit_returns_to_a_snapshot_then_the_cluster_waits_for_the_primary()
             throws Exception {
         start(false);
@@ -181,7 +180,6 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_is_restored_while_the_primary_runs_then_it_catches_up_and_can_take_over() throws Exception {
         start(true);
         OldFiles backup = OldFiles.baseBackup(standby);
@@ -205,7 +203,6 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_strict_primary_waits_for_a_restored_standby_then_it_admits_clients_after_the_catch_up()
             throws Exception {
         start(true, Map.of("pgraft.durability", "strict"));
@@ -221,7 +218,6 @@ final class RestoredServerTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_only_a_stopped_server_knows_of_later_commits_then_it_keeps_its_files_when_it_returns() throws Exception {
         start(true);
         OldFiles snapshot = snapshotOfMachine(primary);

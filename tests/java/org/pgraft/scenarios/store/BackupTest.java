@@ -34,7 +34,6 @@ final class BackupTest extends ClusterTest {
             "SELECT key, value, create_revision, mod_revision, version FROM pgraft_kv_list() ORDER BY key";
 
     @Test
-    @Tag("long") // RestoreTest and SandboxTest also restore backups
     void when_a_follower_writes_a_backup_then_a_new_cluster_can_be_created_from_it() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode follower = cluster.follower();
@@ -82,7 +81,6 @@ final class BackupTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_server_crashes_during_a_restore_then_the_restore_is_complete_or_undone() throws Exception {
         TestCluster cluster = cluster(1);
         TestNode node = cluster.node(1);
@@ -139,7 +137,6 @@ final class BackupTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_node_is_isolated_then_only_a_local_backup_succeeds() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "3s"));
         assumeTrue(
@@ -218,7 +215,6 @@ final class BackupTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_survivor_is_a_follower_then_its_uncommitted_log_entries_are_rescued() throws Exception {
         // The leader lease must outlast a write that starts after the leader was isolated.
         TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "5s"));
@@ -261,21 +257,24 @@ final class BackupTest extends ClusterTest {
                 survivor.get("open"),
                 "the survivor cannot know whether this write was acknowledged");
 
-        // The old member knows the survivor's address, but belongs to the old cluster.
+        // The old member belongs to the old cluster. Its port is open only until the survivor has rejected it.
+        survivor.host().closePort(survivor.host().raftPort(), oldMember.host());
         oldMember.start();
+        Await.value(
+                "the old member is refused, because it answers for another cluster",
+                () -> {
+                    try (Session session = survivor.connect()) {
+                        return session.failure("SELECT pgraft_add_node(" + oldMember.sqlArguments() + ")")
+                                .getSQLState();
+                    }
+                },
+                "55000"::equals);
+        survivor.host().heal();
         Await.value(
                 "the old member reports that the other node belongs to another cluster",
                 () -> oldMember.text("SELECT worker_state || ': ' || message FROM pgraft_node_status()"),
                 message -> message.startsWith("ERROR") && message.contains("belongs to another cluster"));
         assertFalse(oldMember.leads());
-        try (Session session = survivor.connect()) {
-            assertEquals(
-                    "55000",
-                    session.failure("SELECT pgraft_add_node(" + oldMember.number() + ", '"
-                                    + oldMember.host().address() + "', "
-                                    + oldMember.host().raftPort() + ")")
-                            .getSQLState());
-        }
         survivor.put("key", "still works");
         assertFalse(oldMember.leads());
         assertEquals(1, survivor.number("SELECT num_nodes FROM pgraft_get_cluster_status()"));

@@ -60,7 +60,6 @@ final class CancelledCallsTest extends ClusterTest {
     private final AtomicInteger warned = new AtomicInteger();
 
     @Test
-    @Tag("long")
     void when_10000_waiting_calls_are_canceled_then_no_slot_or_buffer_is_lost() throws Exception {
         TestCluster cluster = cluster(
                 3,
@@ -224,6 +223,7 @@ final class CancelledCallsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("postgres17")
     void when_the_transaction_times_out_then_a_write_in_progress_gives_a_warning() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode node = cluster.follower();
@@ -242,7 +242,6 @@ final class CancelledCallsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_client_disconnects_then_its_write_in_progress_is_logged() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode node = cluster.follower();

@@ -9,7 +9,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -29,7 +28,6 @@ final class ConcurrentClientsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_64_clients_write_on_all_nodes_then_each_gets_its_own_result() throws Exception {
         TestCluster cluster = cluster(3);
         assertOwnResults(cluster, cluster.nodes());

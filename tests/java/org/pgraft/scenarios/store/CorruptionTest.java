@@ -55,8 +55,8 @@ final class CorruptionTest extends ClusterTest {
         """;
 
     @Test
-    @Tag("long")
     @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+    @Tag("long")
     void when_a_file_is_corrupted_then_the_node_names_it_or_recovers() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.snapshot_interval", "150", "pgraft.max_log_entries", "100"));
         fill(cluster);
@@ -172,13 +172,11 @@ final class CorruptionTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_store_is_truncated_under_64_readers_then_it_is_rebuilt_without_a_crash() throws Exception {
         corruptUnderReaders("truncate -s 8192 \"$1\"");
     }
 
     @Test
-    @Tag("long")
     void when_the_store_is_overwritten_under_64_readers_then_it_is_rebuilt_without_a_crash() throws Exception {
         // Everything except the two meta pages of LMDB.
         corruptUnderReaders("size=$(stat -c %s \"$1\"); dd if=/dev/urandom of=\"$1\" bs=4096 seek=2"

@@ -22,7 +22,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** Rejected calls return the documented SQLSTATE and change nothing. */
-@Tag("ci")
 final class ErrorCodesTest extends ClusterTest {
     private static TestCluster shared;
 
@@ -55,6 +54,7 @@ final class ErrorCodesTest extends ClusterTest {
                 "SELECT pgraft_kv_txn('[{\"target\": \"nonsense\"}]', '[]')             | 22023",
                 "SELECT pgraft_transfer_leadership(99)                                  | 55000",
             })
+    @Tag("ci")
     void when_a_call_is_invalid_then_every_node_returns_the_same_sqlstate(String sql, String state) throws Exception {
         long before = shared.leader().number("SELECT pgraft_kv_revision()");
         for (TestNode node : shared.nodes()) {
@@ -67,6 +67,7 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_transaction_is_read_only_then_writes_fail_and_reads_work() throws Exception {
         shared.node(1).put("readable", "yes");
         try (Session session = shared.node(1).connect()) {
@@ -81,6 +82,7 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_user_has_no_privileges_then_only_leader_functions_are_allowed() throws Exception {
         TestNode node = shared.node(1);
         node.put("secret", "value");
@@ -109,6 +111,7 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_a_revision_is_compacted_then_reading_it_fails() throws Exception {
         TestNode node = shared.node(2);
         long first = node.number("SELECT pgraft_kv_put_revision('compacted', 'one')");
@@ -128,6 +131,7 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_library_is_not_preloaded_then_create_extension_fails_with_the_reason() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.withoutPreload());
         try (Session session = cluster.node(1).connect()) {
@@ -146,6 +150,7 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_library_is_no_longer_preloaded_then_every_function_fails_with_55000() throws Exception {
         TestNode node = cluster(1).node(1);
         node.stop("fast");
@@ -196,7 +201,6 @@ final class ErrorCodesTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // ElectionTest checks the same error
     void when_there_is_no_majority_then_requests_time_out_as_not_accepted() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "2s"));
         TestNode remaining = cluster.follower();
@@ -231,6 +235,7 @@ final class ErrorCodesTest extends ClusterTest {
                 "pgraft.heartbeat_interval | 0",
                 "pgraft.nonsense        | 1",
             })
+    @Tag("ci")
     void when_a_setting_is_invalid_then_the_log_names_it(String name, String value) throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of()));
         TestNode node = cluster.node(1);

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -16,7 +15,6 @@ import org.pgraft.scenarios.ClusterTest;
 /** Processes close a replaced store. Otherwise its deleted files would still use disk space. */
 final class ReplacedStoreTest extends ClusterTest {
     @Test
-    @Tag("long") // the next test also replaces the store of an idle session
     void when_the_store_is_replaced_then_idle_sessions_close_the_old_one() throws Exception {
         TestNode node = cluster(1).node(1);
         node.put("key", "value");
@@ -41,17 +39,7 @@ final class ReplacedStoreTest extends ClusterTest {
 
     @Test
     void when_a_member_installs_a_snapshot_then_sessions_and_worker_close_the_old_store() throws Exception {
-        // on a busy machine, another node could otherwise become the leader, and still have the entries that the
-        // follower needs
-        TestCluster cluster = cluster(
-                3,
-                Map.of(
-                        "pgraft.snapshot_interval",
-                        "100",
-                        "pgraft.max_log_entries",
-                        "0",
-                        "pgraft.election_timeout",
-                        "3s"));
+        TestCluster cluster = cluster(3, Map.of("pgraft.snapshot_interval", "100", "pgraft.max_log_entries", "0"));
         TestNode leader = cluster.leader();
         TestNode follower = cluster.others(leader).get(0);
         leader.put("key", "value");

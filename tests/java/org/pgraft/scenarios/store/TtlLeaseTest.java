@@ -9,7 +9,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -22,7 +21,6 @@ final class TtlLeaseTest extends ClusterTest {
     private static final String MISSING = "42704";
 
     @Test
-    @Tag("long") // LessorTest checks leases after a leader change
     void when_the_leader_crashes_then_leases_are_extended_and_expire_without_keep_alive() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode leader = cluster.leader();
@@ -65,7 +63,6 @@ final class TtlLeaseTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // BriefChaosTest also checks the tokens of locks
     void when_the_lease_of_a_lock_expires_then_the_next_waiter_gets_a_greater_token() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode first = cluster.node(1);
@@ -126,7 +123,6 @@ final class TtlLeaseTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_leaders_crash_while_clients_increment_under_a_lock_then_no_increment_is_lost() throws Exception {
         final int rounds = 15;
         final int each = 6;

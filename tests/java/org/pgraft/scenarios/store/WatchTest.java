@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -42,7 +41,6 @@ final class WatchTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // BriefChaosTest also checks watches while leaders crash
     void when_leaders_crash_and_snapshots_are_taken_then_watches_get_each_change_once() throws Exception {
         TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s", "pgraft.snapshot_interval", "100"));
         TestNode writer = cluster.node(1);

@@ -14,7 +14,6 @@ import java.nio.file.Path;
 import java.sql.DriverManager;
 import java.util.List;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
@@ -88,7 +87,6 @@ final class ClientsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_an_earlier_rule_or_another_certificate_keeps_the_pooler_out_then_setup_fails() throws Exception {
         String token = init();
         try (TestPooler pooler = TestPooler.withoutAccess(machines.database())) {
@@ -117,8 +115,6 @@ final class ClientsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_another_program_has_the_port_on_one_member_then_all_use_the_next_one() throws Exception {
         assumeTrue(machines.cluster().isolationObstacle().isEmpty(), "the members need different addresses");
         String token = init();
@@ -140,7 +136,6 @@ final class ClientsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_pooler_names_a_standby_then_it_follows_a_switchover_and_members_that_join_are_monitored()
             throws Exception {
         assumeTrue(machines.cluster().isolationObstacle().isEmpty(), "the members need different addresses");

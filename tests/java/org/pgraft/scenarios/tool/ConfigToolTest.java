@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
@@ -95,7 +94,6 @@ final class ConfigToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_restart_is_canceled_or_the_command_ends_then_it_reports_the_truth() throws Exception {
         TestNode primary = database.primary();
         tool = Tool.through(primary);

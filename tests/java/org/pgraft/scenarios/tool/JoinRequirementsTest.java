@@ -9,7 +9,6 @@ import static org.pgraft.harness.Machines.configuration;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
 
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LocalFiles;
@@ -22,7 +21,6 @@ import org.pgraft.scenarios.MachinesFixture;
 /** {@code pgraft join} on a machine that lacks what the databases need. */
 final class JoinRequirementsTest extends MachinesFixture {
     @Test
-    @Tag("long")
     void when_a_machine_lacks_a_locale_and_a_library_then_it_joins_only_after_their_installation() throws Exception {
         String token = init();
         LocalFiles.installLibrary(n1);
@@ -68,7 +66,6 @@ final class JoinRequirementsTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_removed_server_does_not_preload_a_used_library_then_it_joins_again_only_with_it() throws Exception {
         String preload = "ALTER SYSTEM SET shared_preload_libraries = pgraft, pg_stat_statements";
         String token = init();

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.configuration;
 import static org.pgraft.harness.Machines.join;
@@ -103,8 +104,8 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_new_engine_responds_late_then_join_waits_for_it() throws Exception {
+        assumeTrue(machines.cluster().isolationObstacle().isEmpty(), "needs a firewall for each machine");
         String token = init();
         TestNode n2 = machines.add();
         CompletableFuture<Output> joining =
@@ -124,7 +125,6 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_members_leave_then_the_last_one_keeps_the_database() throws Exception {
         String token = init();
         TestNode witness = joined(token, "--witness");
@@ -146,7 +146,6 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_existing_standbys_join_then_they_keep_their_files_and_can_take_over() throws Exception {
         n1.rows("CREATE TABLE kept AS SELECT 1 AS id");
         List<TestNode> standbys = List.of(machines.addStandby(n1), machines.addStandby(n1));
@@ -169,7 +168,6 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_first_member_has_lost_its_files_then_it_does_not_form_the_cluster_again() throws Exception {
         init();
         n1.stop("fast");
@@ -221,7 +219,6 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_last_member_leaves_then_it_keeps_the_configuration_of_the_cluster() throws Exception {
         n1.rows("ALTER SYSTEM SET shared_preload_libraries = pg_stat_statements");
         n1.rows("ALTER SYSTEM SET archive_command = 'true old-secret'");
@@ -254,7 +251,6 @@ final class JoinTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_a_new_member_cannot_use_the_configuration_then_join_fails_with_the_reason() throws Exception {
         String token = init();
         String library = n1.host().directory() + "/only_here.so";

@@ -60,7 +60,6 @@ final class MemberRolesTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_server_has_priority_0_then_it_follows_but_never_takes_over() throws Exception {
         FailoverCluster cluster = started("pgraft.failover_priority", "0");
         TestNode excluded = last(cluster);

@@ -6,15 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.List;
-import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.NodeHost;
 import org.pgraft.harness.Output;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.Session;
-import org.pgraft.harness.SharedFailoverCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.TestPooler;
 import org.pgraft.scenarios.ClusterTest;
@@ -22,9 +21,10 @@ import org.pgraft.scenarios.ClusterTest;
 /** {@code pgraft pooler setup}: roles, passwords, TLS and errors. */
 final class PoolerSetupTest extends ClusterTest {
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(Map.of());
+    static final PooledCluster CLUSTER = new PooledCluster();
 
     @Test
+    @Tag("containers")
     void when_roles_and_databases_change_then_the_pooler_needs_no_change(FailoverCluster cluster) throws Exception {
         try (TestPooler pooler = TestPooler.started(cluster);
                 Session admin = cluster.awaitSession()) {
@@ -53,7 +53,6 @@ final class PoolerSetupTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_there_are_locks_defaults_and_old_dumps_then_the_pooler_works(FailoverCluster cluster) throws Exception {
         try (TestPooler pooler = TestPooler.prepared(cluster);
                 Session admin = cluster.awaitSession()) {

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.TestCluster;
@@ -18,7 +17,6 @@ import org.pgraft.scenarios.ClusterTest;
 /** {@code pgraft --dsn}: manages a cluster that the tool did not create, through any member. */
 final class RemoteToolTest extends ClusterTest {
     @Test
-    @Tag("long")
     void when_one_server_is_given_then_the_tool_manages_its_cluster() throws Exception {
         TestCluster cluster = cluster(3);
         TestNode first = cluster.node(1);
@@ -75,7 +73,6 @@ final class RemoteToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_several_servers_are_given_then_the_doctor_lists_those_that_do_not_respond() throws Exception {
         TestCluster cluster = cluster(3);
         Tool all = Tool.throughEach(cluster.nodes());
@@ -87,7 +84,7 @@ final class RemoteToolTest extends ClusterTest {
         cluster.node(2).awaitState("RUNNING");
         cluster.leader();
         assertTrue(
-                all.run("doctor").text().contains("pgraft.election_timeout is 1s on n1, but 2s on n2"),
+                all.run("doctor").text().contains("pgraft.election_timeout is 3s on n1, but 2s on n2"),
                 all.run("doctor")::text);
 
         cluster.node(2).stop("immediate");

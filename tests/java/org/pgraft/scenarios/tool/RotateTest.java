@@ -16,7 +16,6 @@ import java.sql.DriverManager;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
@@ -72,7 +71,6 @@ final class RotateTest extends MachinesFixture {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_fails_before_a_member_has_the_new_credentials_then_the_hint_helps() throws Exception {
         String token = init();
         TestNode n2 = joined(token);

@@ -24,7 +24,6 @@ import org.pgraft.harness.Tool;
 
 /** Uses {@code pgraft sandbox} like a user at a shell, with local servers. */
 @Tag("cluster")
-@Tag("processes")
 final class SandboxTest {
     private static final String BINDIR = System.getProperty("pgraft.test.bindir", "");
 
@@ -120,7 +119,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long") // MembershipTest covers the functions that the tool calls
     void when_nodes_are_removed_then_the_cluster_has_the_expected_members() {
         creator().text("sandbox", "init", "--nodes", "5", "--set", "application_name=of this cluster");
         assertEquals(
@@ -177,7 +175,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_backup_is_truncated_then_it_is_refused_and_the_cluster_still_works() throws Exception {
         creator().text("sandbox", "init", "--nodes", "1");
         text("sandbox", "start");
@@ -191,7 +188,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long")
     void when_init_is_killed_then_a_repetition_completes_it() throws Exception {
         killAt("n1/postgresql.conf", creator(), "init", "--nodes=1");
         creator().text("sandbox", "init", "--nodes=1");
@@ -214,7 +210,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long") // RotateTest covers the steps
     void when_the_credentials_are_rotated_then_no_server_restarts() throws Exception {
         startWithFailover();
         assertEquals("t", sql("n1", "SELECT pgraft_kv_put('key', 'value')"));
@@ -323,7 +318,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long")
     void when_an_operator_changes_the_servers_then_the_tool_waits_for_the_result() throws Exception {
         startWithFailover();
         String first = sql("primary", "SHOW cluster_name");
@@ -367,7 +361,6 @@ final class SandboxTest {
         assertEquals(second, remote.json(".copied", "reinit", second, "--yes"));
     }
 
-    @Tag("long") // OperatorTest orders the same failover with SQL
     @Test
     void when_a_stopped_primary_is_not_replaced_then_an_operator_can_choose_the_next_one() throws Exception {
         startWithFailover("--set", "pgraft.failover_on_shutdown=off");
@@ -410,7 +403,6 @@ final class SandboxTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_sandbox_is_upgraded_then_its_nodes_start_with_the_new_release() throws Exception {
         NextRelease next = NextRelease.local();
         creator().text("sandbox", "init", "--failover", "--set", "pgraft.election_timeout=3s");

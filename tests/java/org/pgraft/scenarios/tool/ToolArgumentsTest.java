@@ -18,7 +18,6 @@ import org.pgraft.harness.Tool;
 
 /** How {@code pgraft} selects a cluster and checks its arguments. Needs the program, but no server. */
 @Tag("cluster")
-@Tag("processes")
 @Tag("ci")
 final class ToolArgumentsTest {
     @TempDir

@@ -26,8 +26,6 @@ import org.pgraft.harness.Tool;
 
 /** The user postgres attacks the commands of root. Most tests need the program, but no server. */
 @Tag("cluster")
-@Tag("processes")
-@Tag("ci")
 final class ToolAsRootTest {
     private static final int PATIENCE_MILLIS = 120_000;
     private static final String REQUESTS = "real/n1.pgraft/requests";
@@ -50,6 +48,7 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_root_watches_then_no_thread_keeps_root_and_postgres_cannot_attach() throws Exception {
         Process tool = start("exec pgraft watch --json --dir sandbox");
         try {
@@ -71,17 +70,20 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_root_connects_to_another_machine_then_it_is_nobody_with_the_login_of_root() throws Exception {
         assertLogsInAs("nobody", "root", "pgraft status --dsn service=db");
     }
 
     @Test
+    @Tag("ci")
     void when_root_sets_up_the_pooler_then_it_connects_as_postgres() throws Exception {
         assertLogsInAs(
                 "postgres", "postgres", "pgraft pooler setup --user postgres --dir pooler --port 1 127.0.0.1:$port");
     }
 
     @Test
+    @Tag("ci")
     void when_postgres_replaces_psql_then_it_gets_no_variable_and_no_open_file_of_root() throws Exception {
         replacePsql("echo \"token=$TOKEN\"; cat <&7; true");
         String output = shell("TOKEN=secret pgraft sandbox psql --dir sandbox n1 7<private/secret");
@@ -90,6 +92,7 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_postgres_replaces_psql_then_it_gets_the_input_but_not_the_terminal_of_root() throws Exception {
         replacePsql("read -r line; echo \"got $line\"; ps -o tty= $$; ls -l /proc/$$/fd; exit 7");
         for (String ending : List.of("", "| cat")) {
@@ -102,6 +105,7 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_postgres_links_to_files_of_root_then_they_are_neither_read_nor_changed() {
         shell("mkdir private/empty; runuser -u postgres -- ln -s ../private sandbox/link");
         String before = shell("ls -lR private");
@@ -116,6 +120,7 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_postgres_links_to_the_sandbox_of_another_user_then_root_does_not_become_that_user() throws Exception {
         replacePsql("id -un");
         shell("cp -a sandbox other; chown -R nobody other");
@@ -125,7 +130,6 @@ final class ToolAsRootTest {
     }
 
     @Test
-    @Tag("long")
     void when_postgres_names_a_library_as_the_key_of_the_members_then_root_refuses_it() throws Exception {
         createServer("--set pgraft.replication_options=sslkey=/planted.so:key");
         try {
@@ -137,7 +141,6 @@ final class ToolAsRootTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_group_may_read_the_data_then_only_root_and_postgres_reach_the_engine() throws Exception {
         String recover = "pgraft recover --yes --pgdata real/n1";
         String inGroup = "setpriv --reuid nobody --regid postgres --clear-groups ";
@@ -164,7 +167,6 @@ final class ToolAsRootTest {
     }
 
     @Test
-    @Tag("long")
     void when_postgres_poses_as_the_engine_then_it_gets_neither_files_nor_the_terminal_of_root() throws Exception {
         createServer("");
         try {
@@ -212,6 +214,7 @@ final class ToolAsRootTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_file_is_a_pipe_then_root_can_read_it() {
         assertContains(shell("! echo | pgraft config set --dir sandbox --file work_mem=/dev/stdin"), "is empty");
     }

@@ -14,7 +14,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
@@ -40,9 +39,8 @@ class UpgradeToolTest extends ClusterTest {
     private NextRelease next;
     private Tool tool;
 
-    /** pg_upgrade keeps the machine busy, which must not cause a failover. */
     private void start(String archiveMode) throws Exception {
-        database = FailoverCluster.started(Map.of("pgraft.election_timeout", "3s", "archive_mode", archiveMode));
+        database = FailoverCluster.started(Map.of("archive_mode", archiveMode));
         closeAfterTest(database.cluster());
         next = NextRelease.of(database.primary().host());
         tool = Tool.through(database.primary());
@@ -71,7 +69,6 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_command_is_killed_in_each_phase_then_its_repetition_continues() throws Exception {
         start("off");
         killAt("checking", next.upgrade("--yes"));
@@ -94,8 +91,6 @@ class UpgradeToolTest extends ClusterTest {
 
     /** After a power failure of its machine, the sessions of the command stay open and silent. */
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_the_command_loses_power_in_each_phase_then_another_one_completes_the_upgrade() throws Exception {
         start("off");
         for (String line : List.of("checking", "rehearsing", "checkpoint", "converting", "committed", "waiting for")) {
@@ -137,7 +132,6 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_one_member_is_off_and_the_command_runs_on_both_others_then_both_report_one_upgrade() throws Exception {
         start("off");
         TestNode off = database.standbys().get(0);
@@ -153,7 +147,6 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_is_kept_then_a_confirmed_rollback_returns_to_its_data() throws Exception {
         start("off");
         TestNode kept = database.standbys().get(0);
@@ -172,8 +165,6 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_wal_is_archived_then_the_new_release_uses_only_the_new_place() throws Exception {
         assumeFalse(Build.plain().binaries().isEmpty(), "needs a shared directory");
         start("on");
@@ -220,8 +211,6 @@ class UpgradeToolTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
-    @Tag("processes")
     void when_pgbackrest_archives_the_wal_then_it_continues_with_the_new_release() throws Exception {
         assumeTrue(
                 !Build.plain().binaries().isEmpty() && Files.exists(Path.of("/usr/bin/pgbackrest")),

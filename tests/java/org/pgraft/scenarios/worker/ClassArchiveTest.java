@@ -110,7 +110,6 @@ final class ClassArchiveTest extends ClusterTest {
     }
 
     @Test
-    @Tag("processes")
     void when_the_archive_is_corrupted_then_the_worker_restarts_without_it() throws Exception {
         Path binaries = Path.of(System.getProperty("pgraft.test.bindir", "/nowhere"));
         assumeTrue(Files.isWritable(binaries), "cannot copy the server");

@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.sql.SQLException;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.pgraft.faults.JvmAgent;
@@ -16,7 +15,6 @@ import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The watchdog detects a hanging or stopped engine thread and restarts the worker. */
-@Tag("long")
 final class EngineHangTest extends ClusterTest {
     @ParameterizedTest
     @CsvSource({

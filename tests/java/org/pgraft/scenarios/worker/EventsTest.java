@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Session;
@@ -30,8 +29,7 @@ final class EventsTest extends ClusterTest {
 
     @Test
     void when_the_leader_changes_then_waiting_sessions_on_all_nodes_receive_leader_and_term() throws Exception {
-        // on a busy machine, there could otherwise be an election before the transfer
-        TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "3s"));
+        TestCluster cluster = cluster(3);
         TestNode before = cluster.leader();
         TestNode after = cluster.follower();
         List<CompletableFuture<List<String>>> received = new ArrayList<>();
@@ -130,7 +128,6 @@ final class EventsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_notifier_waits_for_a_lock_then_listeners_still_receive_all_events() throws Exception {
         TestNode node = cluster(
                         1,
@@ -186,7 +183,6 @@ final class EventsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_old_events_are_dropped_then_readers_see_a_gap_in_the_ids() throws Exception {
         TestNode node = cluster(1, Map.of("pgraft.command_timeout", "60s")).node(1);
         CompletableFuture<Void> writes = CompletableFuture.runAsync(() -> {

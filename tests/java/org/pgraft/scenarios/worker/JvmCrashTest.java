@@ -138,14 +138,12 @@ final class JvmCrashTest extends ClusterTest {
 
     @ParameterizedTest
     @EnumSource(names = {"EXHAUSTED_HEAP", "HALT"})
-    @Tag("long") // BriefChaosTest exhausts the heap, and WorkerCrashTest has a JVM that exits without hooks
     void when_the_jvm_has_no_memory_or_halts_then_sessions_continue_and_waiting_calls_fail(Crash crash)
             throws Exception {
         when_the_jvm_crashes_then_sessions_continue_and_waiting_calls_fail(crash);
     }
 
     @Test
-    @Tag("long")
     void when_the_jvm_starts_slower_than_hang_timeout_then_it_is_not_killed() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of("pgraft.hang_timeout", "3s")));
         TestNode node = cluster.node(1);
@@ -158,7 +156,6 @@ final class JvmCrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_worker_has_no_file_descriptors_then_the_cluster_continues_and_the_node_recovers() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.snapshot_interval", "100")));
         JvmAgent agent = JvmAgent.install(cluster.node(1));
@@ -227,7 +224,6 @@ final class JvmCrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_jvm_crashes_at_each_start_then_the_worker_restarts_with_backoff() throws Exception {
         TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of()));
         TestNode node = cluster.node(1);

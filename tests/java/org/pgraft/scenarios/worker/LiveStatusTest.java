@@ -30,7 +30,6 @@ import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The status page of the metrics port and its data, during failovers. */
-@Tag("ci")
 final class LiveStatusTest extends ClusterTest {
     private static final String TOKEN = "secret";
     private static final String SURVIVES = "The cluster can survive the failure of a server";
@@ -59,6 +58,7 @@ final class LiveStatusTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_servers_fail_then_the_data_matches_the_views_and_the_rest_is_unknown() throws Exception {
         FailoverCluster cluster = started();
         for (TestNode node : cluster.nodes()) {
@@ -192,7 +192,6 @@ final class LiveStatusTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_servers_lag_and_fail_then_the_first_screen_has_the_verdict_and_the_advice() throws Exception {
         Assumptions.assumeTrue(Browser.installed(), "Chromium is not installed");
         FailoverCluster cluster = started();
@@ -239,6 +238,11 @@ final class LiveStatusTest extends ClusterTest {
             String change = next.name() + " took over from " + first.name();
             awaitSummary(browser, "bad", AT_RISK, change, "Start PostgreSQL on " + first.name());
             assertTrue(text(browser, "#elections li").contains("Failover: the primary did not respond"));
+            // Until the new leader has missed the lost member, the doctor has a second finding for it.
+            Await.value(
+                    "the page shows one problem",
+                    () -> text(browser, "#findings"),
+                    found -> found.contains("does not respond") && !found.contains("is unknown"));
             assertOnFirstScreen(browser, "#elections li");
 
             cluster.kill(other);
@@ -309,7 +313,7 @@ final class LiveStatusTest extends ClusterTest {
                 assertTrue(
                         box.get("right").getAsDouble() <= screen[0]
                                 && box.get("bottom").getAsDouble() <= screen[1],
-                        () -> selector + " is at " + box + " on a screen of " + screen[0]);
+                        selector + " is at " + box + " on a screen of " + screen[0] + ":\n" + browser.text());
             }
             assertTrue(browser.value("document.documentElement.scrollWidth").getAsInt() <= screen[0], "too wide");
         }

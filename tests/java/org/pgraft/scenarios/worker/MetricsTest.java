@@ -32,12 +32,12 @@ import org.pgraft.node.tls.TestAuthority;
 import org.pgraft.scenarios.ClusterTest;
 
 /** The metrics page and the load balancer pages of real servers. */
-@Tag("ci")
 public final class MetricsTest extends ClusterTest {
     @TempDir
     private Path root;
 
     @Test
+    @Tag("ci")
     void when_a_leader_serves_metrics_then_they_match_the_sql_functions() throws Exception {
         int port = Ports.take();
         TestCluster cluster = cluster(1);
@@ -96,6 +96,7 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_metrics_port_is_in_use_then_the_node_reports_it_and_works() throws Exception {
         TestCluster cluster = cluster(1);
         TestNode node = withMetrics(cluster, cluster.node(1).host().raftPort());
@@ -107,7 +108,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_worker_is_paused_then_the_pause_is_counted_and_logged() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
@@ -131,7 +131,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // MetricsServerTest checks the same pages
     void when_leadership_is_transferred_then_the_leader_page_follows() throws Exception {
         int port = Ports.take();
         TestCluster cluster = closeAfterTest(TestCluster.prepared(
@@ -161,6 +160,7 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
+    @Tag("ci")
     void when_the_primary_fails_then_load_balancers_find_the_next_one_and_the_metrics_show_the_outage()
             throws Exception {
         int port = Ports.take();
@@ -232,7 +232,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_primary_is_fenced_during_a_commit_then_the_commit_is_counted() throws Exception {
         int port = Ports.take();
         FailoverCluster cluster = FailoverCluster.prepared(
@@ -284,7 +283,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_standby_accepts_no_connections_then_it_is_not_ready() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
@@ -307,7 +305,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_smart_shutdown_waits_for_sessions_then_the_node_is_not_ready() throws Exception {
         int port = Ports.take();
         TestNode node = withMetrics(cluster(1), port);
@@ -339,7 +336,6 @@ public final class MetricsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // MetricsServerTest checks tokens and TLS
     void when_metrics_need_a_token_then_requests_without_it_are_rejected() throws Exception {
         int port = Ports.take();
         TestAuthority authority = new TestAuthority(root.resolve("ca"));

@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
@@ -80,7 +79,6 @@ final class MonitoringTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long") // the test above checks that the rule has data
     void when_a_member_is_not_scraped_then_an_alert_fires() throws Exception {
         Assumptions.assumeTrue(Prometheus.installed(), "Prometheus is not installed");
         TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of()));

@@ -26,7 +26,7 @@ final class ServerLogTest extends ClusterTest {
     void when_the_cluster_works_normally_then_nothing_is_logged() throws Exception {
         // on a busy machine, another node could otherwise become the leader, and this one would no longer renew its
         // lease
-        TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "3s", "pgraft.fsync_timeout", "1min"));
+        TestCluster cluster = cluster(3, Map.of("pgraft.fsync_timeout", "1min"));
         TestNode leader = cluster.leader();
         for (TestNode node : cluster.nodes()) {
             node.put("from/" + node, "before");

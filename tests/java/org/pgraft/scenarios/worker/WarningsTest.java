@@ -6,14 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Certificates;
 import org.pgraft.harness.FailoverCluster;
-import org.pgraft.harness.SharedFailoverCluster;
+import org.pgraft.harness.PooledCluster;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.harness.Tool;
@@ -36,8 +35,8 @@ final class WarningsTest extends ClusterTest {
         """;
 
     @RegisterExtension
-    static final SharedFailoverCluster SHARED = new SharedFailoverCluster(
-            Map.of("wal_level", "logical", "hot_standby_feedback", "on", "autovacuum", "off"));
+    static final PooledCluster CLUSTER =
+            new PooledCluster(Map.of("wal_level", "logical", "hot_standby_feedback", "on", "autovacuum", "off"));
 
     @TempDir
     Path directory;
@@ -109,7 +108,6 @@ final class WarningsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_certificate_expires_within_30_days_without_failover_then_it_is_reported() throws Exception {
         TestCluster single = closeAfterTest(TestCluster.prepared(1, Map.of()));
         TestNode node = single.node(1);
@@ -155,7 +153,6 @@ final class WarningsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_paused_replay_holds_back_vacuum_then_it_is_reported_until_replay_continues(FailoverCluster cluster)
             throws Exception {
         TestNode primary = cluster.primary();
@@ -172,7 +169,6 @@ final class WarningsTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_a_member_is_off_then_its_slot_is_reported_until_it_returns(FailoverCluster cluster) throws Exception {
         TestNode primary = cluster.primary();
         TestNode off = cluster.standbys().get(0);
@@ -183,7 +179,7 @@ final class WarningsTest extends ClusterTest {
         cluster.stop(off, "fast");
         primary.rows(TRANSACTIONS);
         Await.value("the alarms of the primary", () -> primary.text(ALARMS), alarms -> alarms.contains("VACUUM"));
-        awaitFinding(primary, "replication slot \"" + slot + "\"", "pgraft_remove_node()");
+        awaitFinding(primary, "replication slot \"" + slot + "\"", "pgraft remove");
 
         cluster.start(off);
         awaitAlarms(primary, "");

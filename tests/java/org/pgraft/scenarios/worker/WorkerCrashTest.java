@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -62,7 +61,6 @@ final class WorkerCrashTest extends ClusterTest {
     /** SIGABRT stands for an abort in a library, SIGTERM for a normal stop. */
     @ParameterizedTest
     @ValueSource(strings = {"ABRT", "TERM"})
-    @Tag("long") // other tests also send these signals
     void when_the_worker_is_aborted_or_stopped_then_an_open_transaction_survives(String signal) throws Exception {
         when_the_worker_gets_a_signal_then_an_open_transaction_survives(signal);
     }
@@ -153,7 +151,6 @@ final class WorkerCrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_other_processes_crash_repeatedly_then_the_engine_restarts_without_backoff() throws Exception {
         TestNode node = cluster(1).node(1);
         for (int crash = 0; crash < 4; crash++) {
@@ -165,7 +162,6 @@ final class WorkerCrashTest extends ClusterTest {
     }
 
     @Test
-    @Tag("long")
     void when_the_worker_crashes_while_the_log_collector_hangs_then_sessions_continue() throws Exception {
         TestNode node = cluster(1, Map.of("logging_collector", "on")).node(1);
         long collector = processNamed(node, "logger");

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
 import java.util.Map;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -28,7 +27,6 @@ final class WorkerProcessTest extends ClusterTest {
             "VTALRM", "PROF", "IO", "PWR", "SYS", "34", "62", "64");
 
     @Test
-    @Tag("long")
     void when_background_workers_get_signals_then_they_continue() throws Exception {
         TestNode node = cluster(1, Map.of("pgraft.notify_database", "postgres")).node(1);
         String notifier = "SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE backend_type = 'pgraft notifier'";
@@ -55,7 +53,6 @@ final class WorkerProcessTest extends ClusterTest {
 
     @ParameterizedTest
     @CsvSource({"jcmd, VM.version, JDK", "jcmd, GC.heap_info, generation", "jstack, -l, pgraft-lease"})
-    @Tag("long") // changes rarely affect this
     void when_a_jdk_tool_connects_to_the_worker_then_it_works(String tool, String argument, String expected)
             throws Exception {
         TestNode node = cluster(1).node(1);
