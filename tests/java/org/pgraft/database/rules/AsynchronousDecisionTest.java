@@ -5,10 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Upstream;
 import org.pgraft.database.status.NoPrimary;
+import org.pgraft.node.protocol.FailoverRequest.Kind;
+import org.pgraft.node.protocol.FailoverRequest.Order;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** Which server is elected if commits do not wait for standbys, so that a failover can lose some. */
@@ -33,6 +37,29 @@ final class AsynchronousDecisionTest extends PrimaryDecisionFixture {
 
         assertEquals(2, state.primary());
         assertEquals(Set.of(new CommitQuorum(Set.of(2), 0)), state.quorums());
+    }
+
+    @Test
+    void when_all_standbys_lack_much_then_an_operator_can_choose_one() throws PgraftException {
+        state = state.withQuorums(Set.of(new CommitQuorum(Set.of(1), 0))).withLossMax(50);
+        reports.remove(1);
+        primaryExpired = true;
+        written = new WalEnd(2, 551);
+        assertEquals(false, decide());
+
+        final OperatorRequests.Accepted accepted = new OperatorRequests(
+                        new Rules(),
+                        node -> "n" + node,
+                        (known, cluster) -> NoPrimary.explain(decision, known, cluster, node -> "n" + node))
+                .check(new Order(Kind.FORCE_FAILOVER, "n3", true), state, cluster(), ALL);
+        assertEquals(3, accepted.node());
+        state = state.withOrders(accepted.orders());
+        decide();
+        promise();
+        decide();
+
+        assertEquals(3, state.primary());
+        assertEquals(400, state.commonWith(written), "the later commits of n1 are lost");
     }
 
     @Test

@@ -144,18 +144,6 @@ final class DurabilityTest extends ClusterTest {
     }
 
     @Test
-    void when_all_standbys_lack_much_then_an_operator_can_choose_one() throws Exception {
-        FailoverCluster cluster = asynchronousCluster();
-        TestNode standby = cluster.standbys().get(0);
-        killFarAhead(cluster, cluster.primary(), standby);
-        assertEquals(
-                standby.name(),
-                standby.text("SELECT pgraft_failover(?, accept_data_loss => true, force => true)", standby.name()));
-        assertEquals(standby, cluster.primary());
-        assertEquals(0, standby.number("SELECT count(*) FROM item"));
-    }
-
-    @Test
     void when_commits_do_not_wait_then_only_a_server_that_lacks_little_takes_over() throws Exception {
         FailoverCluster cluster = asynchronousCluster();
         TestNode primary = cluster.primary();
