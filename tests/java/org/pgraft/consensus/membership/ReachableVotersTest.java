@@ -64,6 +64,18 @@ final class ReachableVotersTest {
     }
 
     @Test
+    void when_a_crashed_member_of_three_is_removed_then_the_others_are_a_majority_and_can_add_a_node() {
+        ReachableVoters rest =
+                ReachableVoters.afterRemoving(3, Set.of(1, 2, 3), SELF, members(voter(2, true), voter(3, false)));
+        assertEquals(new ReachableVoters(2, 2, 0), rest);
+        assertTrue(rest.hasMajority());
+
+        ReachableVoters larger = ReachableVoters.afterAdding(4, Set.of(1, 2), SELF, members(voter(2, true)));
+        assertEquals(new ReachableVoters(3, 2, 0), larger);
+        assertTrue(larger.hasMajority());
+    }
+
+    @Test
     void when_a_node_is_removed_then_it_does_not_count() {
         assertEquals(
                 new ReachableVoters(2, 1, 0),

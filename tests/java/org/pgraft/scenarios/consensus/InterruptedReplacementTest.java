@@ -93,6 +93,8 @@ final class InterruptedReplacementTest extends ClusterTest {
         added.start();
         added.awaitState("WAITING");
         assertTrue(caller.truth("SELECT pgraft_remove_node(?)", down.number()));
+        assertMembers(running);
+        running.get(1).put("two", "are enough");
         assertTrue(caller.truth(replacement(down, added)));
         List<TestNode> members = new ArrayList<>(running);
         members.add(added);

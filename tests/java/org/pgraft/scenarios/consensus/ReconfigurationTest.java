@@ -112,24 +112,6 @@ final class ReconfigurationTest extends ClusterTest {
     }
 
     @Test
-    void when_a_crashed_member_is_removed_then_the_others_form_a_cluster_of_two() throws Exception {
-        TestCluster cluster = cluster(3, Map.of("pgraft.command_timeout", "30s"));
-        TestNode down = cluster.follower();
-        List<TestNode> running = cluster.others(down);
-        down.kill();
-        assertTrue(running.get(0).truth("SELECT pgraft_remove_node(?)", down.number()));
-        assertMembers(running, ids(running));
-        running.get(1).put("two", "are enough");
-
-        TestNode added = cluster.addWaitingNode();
-        assertTrue(add(running.get(1), added));
-        List<TestNode> members = new ArrayList<>(running);
-        members.add(added);
-        assertMembers(members, ids(members));
-        TestCluster.assertSameStores(members);
-    }
-
-    @Test
     void when_members_change_during_a_partition_then_isolated_members_catch_up() throws Exception {
         TestCluster cluster = cluster(5, Map.of("pgraft.command_timeout", "30s"));
         cluster.isolationObstacle().ifPresent(why -> Assumptions.abort(why));
