@@ -1,6 +1,7 @@
 package org.pgraft.consensus.bootstrap;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -81,6 +82,20 @@ class JoinVerifierTest {
     }
 
     @Test
+    void when_an_initial_member_is_missing_then_no_cluster_is_created_until_it_responds() throws Exception {
+        // Nothing listens there, so the test supplies all responses.
+        final JoinVerifier verifier =
+                verifier(identity(), Map.of(1, "127.0.0.1:1", 2, "127.0.0.1:2", 3, "127.0.0.1:3"));
+        verifier.received(Map.of(2, outsider(2)));
+        assertEquals(
+                Optional.of("waits for all members of pgraft.initial_cluster; no response from n3 at 127.0.0.1:3"),
+                verifier.status());
+        assertFalse(isGrantedAfter(verifier, Map.of(2, outsider(2))), "a majority is not enough");
+
+        assertTrue(isGrantedAfter(verifier, Map.of(2, outsider(2), 3, outsider(3))));
+    }
+
+    @Test
     void when_all_initial_members_are_empty_then_a_declared_member_with_data_prevents_a_new_cluster() throws Exception {
         final JoinVerifier verifier = verifier(identity(), THREE, Map.of(4, "10.0.0.4:7001"));
         verifier.received(Map.of(2, outsider(2), 3, outsider(3)));
@@ -125,6 +140,14 @@ class JoinVerifierTest {
                 verifier.waitReason(),
                 "it does not form a cluster, but waits to be added to that one");
         assertThrows(EngineException.class, () -> verifier.received(Map.of(3, outsider(3))));
+    }
+
+    /** The members respond before and after the node records its run. */
+    private static boolean isGrantedAfter(JoinVerifier verifier, Map<Integer, Handshake> responses) throws Exception {
+        verifier.received(responses);
+        verifier.ask(true);
+        verifier.received(responses);
+        return verifier.granted();
     }
 
     private static Handshake outsider(int node) {

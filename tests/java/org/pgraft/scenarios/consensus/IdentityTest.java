@@ -27,6 +27,8 @@ final class IdentityTest extends ClusterTest {
         assertFalse(lost.leads());
         assertRefused(lost);
         assertEquals("value", cluster.leader().get("key"), "the other nodes still work");
+        cluster.leader().put("others", "continue");
+        assertEquals("1", lost.text("SELECT 1"), "PostgreSQL still works");
 
         // The solution: delete the rest of the old data, then replace the member by this node.
         lost.stop("fast");
@@ -150,38 +152,6 @@ final class IdentityTest extends ClusterTest {
                 TestCluster.leaderAmong(List.of(cluster.node(1), cluster.node(2)))
                         .get("key"));
         assertFalse(node.leads());
-    }
-
-    @Test
-    void when_an_initial_member_is_missing_then_no_cluster_is_created() throws Exception {
-        TestCluster cluster = closeAfterTest(TestCluster.prepared(3, Map.of("pgraft.command_timeout", "2s")));
-        cluster.node(1).start();
-        cluster.node(2).start();
-        awaitWaiting(
-                cluster.node(1),
-                cluster.node(3).name() + " at " + cluster.node(3).host().address());
-        awaitWaiting(
-                cluster.node(2),
-                cluster.node(3).name() + " at " + cluster.node(3).host().address());
-        assertRefused(cluster.node(1));
-
-        cluster.node(3).start();
-        cluster.node(3).awaitState("RUNNING");
-        cluster.leader().put("key", "value");
-        assertEquals("value", cluster.node(3).get("key"));
-    }
-
-    @Test
-    void when_a_directory_belongs_to_another_node_then_only_the_engine_does_not_start() throws Exception {
-        TestCluster cluster = cluster(3);
-        TestNode node = cluster.follower();
-        node.stop("fast");
-        node.set("pgraft.name", "n" + (node.number() % 3 + 1));
-        node.start();
-        awaitMessage(node, "belongs to node");
-        assertEquals("1", node.text("SELECT 1"));
-        assertRefused(node);
-        cluster.leader().put("others", "continue");
     }
 
     @Test
