@@ -162,6 +162,11 @@ final class PgBouncer {
     private void apply(List<Address> route, boolean urgent) throws IOException {
         connect();
         refused.clear();
+        // Otherwise a client could begin a login just after the wait. In a pause, none does.
+        final boolean suspendFirst = !urgent && !route.isEmpty() && applied != null && !applied.isEmpty();
+        if (suspendFirst) {
+            console.suspend(false);
+        }
         if (!urgent) {
             awaitLogins();
         }
@@ -173,7 +178,9 @@ final class PgBouncer {
                 outdated = false;
             }
             console.reload();
-            console.suspend(List.of().equals(applied));
+            if (!suspendFirst) {
+                console.suspend(List.of().equals(applied));
+            }
             // They cannot commit any more. On a frozen server, they would keep their places in the pool.
             if (replaced) {
                 console.endObsoleteTransactions();
