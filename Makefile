@@ -250,7 +250,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 		$(addprefix packaging/container/,entrypoint first-start health pooler *.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft require_unused trial_start) \
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
-		tests/newer/package tests/postgres17 tests/shares tests/matrix/other_releases.sh \
+		tests/newer/package tests/other_release tests/shares tests/matrix/other_releases.sh \
 		$(addprefix tests/,analyze check hardening style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/matrix/compile tests/releases/boot \
 		tests/arm64/inside packaging/release/build packaging/release/debs \

@@ -236,7 +236,7 @@ final class Failovers {
     }
 
     /** Waits until the next outage may begin. */
-    private void awaitTurn(FailoverCluster cluster) throws InterruptedException {
+    private void awaitTurn(FailoverCluster cluster) throws Exception {
         if (cause == Cause.BACKEND_CRASH) {
             // crashes do not wait until the standbys have recovered
             TimeUnit.NANOSECONDS.sleep(nextCrashNanos - System.nanoTime());

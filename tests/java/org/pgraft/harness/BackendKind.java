@@ -11,7 +11,7 @@ public enum BackendKind {
     /** The kind for the running test: that of tests/with_servers, unless the test needs containers. */
     public static BackendKind current() {
         if (RunningTest.hasTag("containers")
-                || (Postgres17.isNeeded() && Postgres17.directory().isEmpty())) {
+                || (OtherRelease.needs17() && OtherRelease.directory(17).isEmpty())) {
             return CONTAINERS;
         }
         return valueOf(System.getProperty("pgraft.test.backend", "local").toUpperCase(Locale.ROOT));

@@ -18,8 +18,8 @@ public record Build(String binaries, Path disk) {
         if (BackendKind.current() == BackendKind.CONTAINERS) {
             return "";
         }
-        return Postgres17.isNeeded()
-                ? Postgres17.directory().orElseThrow() + "/bin"
+        return OtherRelease.needs17()
+                ? OtherRelease.directory(17).orElseThrow() + "/bin"
                 : System.getProperty("pgraft.test.bindir", "");
     }
 }

@@ -256,14 +256,18 @@ public class FailoverCluster {
                 found -> true);
     }
 
-    /** Makes a node the Raft leader. After some time, the leadership returns to the node of the primary. */
-    public void makeLeader(TestNode target) throws InterruptedException {
-        Await.until(target + " is the leader", () -> {
-            if (!target.leads()) {
-                target.rows("SELECT pgraft_transfer_leadership(?)", target.id());
-            }
-            return target.leads();
-        });
+    /**
+     * Makes a node the Raft leader, with one order. After some time, the leadership returns to the node of the primary.
+     * Only with pgraft's default timeouts can the transfer run out of time; then the order is repeated.
+     */
+    public void makeLeader(TestNode target) throws InterruptedException, SQLException {
+        String order = "SELECT pgraft_transfer_leadership(" + target.id() + ")";
+        if (Timeouts.current().isEmpty()) {
+            Await.accepted(target + " is the leader", () -> target.leads() || (target.truth(order) && target.leads()));
+        } else {
+            target.rows(order);
+            Await.until(target + " is the leader", target::leads);
+        }
     }
 
     /** Disables failover, and waits until all servers can start without pgraft. */

@@ -101,6 +101,16 @@ public final class Machines {
         return run(node, arguments).orFail("pgraft " + arguments[0]).text();
     }
 
+    /** Runs {@code pgraft recover}, which is refused until the survivors have noticed the loss of their leader. */
+    public static String recover(TestNode survivor, String option) throws InterruptedException {
+        return Await.value(
+                        survivor + " has no leader",
+                        () -> run(survivor, "recover", option),
+                        output -> !output.text().contains("a majority of the members responds"))
+                .orFail("pgraft recover")
+                .text();
+    }
+
     /** Checks that a command fails with this text, and changes no file. */
     public static void assertRefused(String expected, TestNode node, String... arguments) {
         String before = configuration(node);

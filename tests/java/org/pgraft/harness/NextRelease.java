@@ -1,6 +1,9 @@
 package org.pgraft.harness;
 
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -14,6 +17,17 @@ public record NextRelease(String number, String programs) {
 
     public static NextRelease of(NodeHost host) {
         return of(host.binaries(), host::run);
+    }
+
+    /** For tests that need another release: by default the next one, but at least 17. Skips the test without one. */
+    public static NextRelease other(NodeHost host) {
+        if (differs()) {
+            return of(host);
+        }
+        int number = Math.max(17, Integer.parseInt(of(host).number()) + 1);
+        Optional<String> directory = OtherRelease.directory(number);
+        assumeTrue(directory.isPresent(), "needs another release; set NEXT_PG_CONFIG");
+        return new NextRelease(String.valueOf(number), directory.orElseThrow() + "/bin");
     }
 
     /** For servers on this machine. */

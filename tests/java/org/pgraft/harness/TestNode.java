@@ -101,7 +101,9 @@ public final class TestNode {
         if (BackendKind.current() == BackendKind.CONTAINERS) {
             return "/var/lib/postgresql/initialized";
         }
-        return (Postgres17.isNeeded() ? Postgres17.directory().orElseThrow() : System.getProperty("pgraft.test.work"))
+        return (OtherRelease.needs17()
+                        ? OtherRelease.directory(17).orElseThrow()
+                        : System.getProperty("pgraft.test.work"))
                 + "/initialized";
     }
 

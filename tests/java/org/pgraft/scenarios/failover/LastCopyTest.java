@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -80,7 +81,7 @@ final class LastCopyTest extends MachinesFixture {
         n2.host().run("rm", "-f", mark).orFail("rm");
         n2.startServer();
         Await.until("n2 waits for n1", () -> n2.text("SHOW pgraft.problem").contains("waits for"));
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));
         assertEquals("kept", n2.get("key"));

@@ -3,6 +3,7 @@ package org.pgraft.scenarios.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.List;
@@ -97,7 +98,7 @@ final class BlockedCommandsTest extends MachinesFixture {
             for (TestNode other : others) {
                 other.kill();
             }
-            assertContains(pgraft(n1, "recover", "--yes"), "n1 is the primary");
+            assertContains(recover(n1, "--yes"), "n1 is the primary");
             assertContains(ended.get().getMessage(), "terminating connection");
         }
         awaitWrite(n1);
@@ -114,7 +115,7 @@ final class BlockedCommandsTest extends MachinesFixture {
                     () -> observer.truth("SELECT bool_or(mode = 'AccessExclusiveLock') FROM pg_locks"));
             n1.kill();
         }
-        assertContains(pgraft(n2, "recover", "--yes"), "n2 is the primary");
+        assertContains(recover(n2, "--yes"), "n2 is the primary");
 
         awaitWrite(n2);
         assertEquals(5000, n2.number("SELECT count(*) FROM item"));

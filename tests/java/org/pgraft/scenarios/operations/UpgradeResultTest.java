@@ -43,8 +43,10 @@ final class UpgradeResultTest extends UpgradeFixture {
         next = NextRelease.of(primary.host());
     }
 
-    private static void assumeUpgradeFrom17() {
-        assumeTrue(NextRelease.differs() && NextRelease.local().number().equals("18"), "needs an upgrade to 18");
+    private void startForUpgradeTo18(int standbys) throws Exception {
+        startWith(standbys);
+        next = NextRelease.other(primary.host());
+        assumeTrue(next.number().equals("18"), "needs an upgrade to 18");
     }
 
     @Test
@@ -96,11 +98,11 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("postgres17")
     void when_the_new_release_changes_the_rules_for_text_then_indexes_are_named_until_they_are_rebuilt()
             throws Exception {
-        assumeUpgradeFrom17();
         create(2, Map.of());
-        startWith(1);
+        startForUpgradeTo18(1);
         primary.rows("CREATE DATABASE places TEMPLATE template0 ENCODING UTF8 LOCALE 'C.utf8'"
                 + " LOCALE_PROVIDER icu ICU_LOCALE 'en'");
         try (Session places = primary.connectTo("places")) {
@@ -160,11 +162,11 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("postgres17")
     void when_slots_and_subscriptions_need_settings_that_only_the_new_release_has_then_all_members_get_them()
             throws Exception {
-        assumeUpgradeFrom17();
         create(2, Map.of("wal_level", "logical", "max_replication_slots", "20"));
-        startWith(1);
+        startForUpgradeTo18(1);
         for (int i = 1; i <= 11; i++) {
             primary.rows("CREATE SUBSCRIPTION s" + i + " CONNECTION 'port=1' PUBLICATION p WITH (connect = off)");
         }
@@ -202,10 +204,10 @@ final class UpgradeResultTest extends UpgradeFixture {
     }
 
     @Test
+    @Tag("postgres17")
     void when_roles_could_not_log_in_afterwards_then_the_rehearsal_fails_until_the_cause_is_removed() throws Exception {
-        assumeUpgradeFrom17();
         create(1, Map.of());
-        startWith(0);
+        startForUpgradeTo18(0);
         String library = primary.text("SELECT setting || '/auto_explain' FROM pg_config WHERE name = 'PKGLIBDIR'");
         primary.rows("CREATE ROLE app LOGIN; ALTER ROLE app SET session_preload_libraries = '" + library + "'");
         assertContains(tool.error(1, ".detail", next.upgrade("--check")), "of role app", "incompatible library");

@@ -3,7 +3,6 @@ package org.pgraft.scenarios.operations;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.scenarios.MachinesFixture.assertContains;
 
 import java.nio.file.Path;
@@ -162,8 +161,9 @@ final class UpgradeVariantsTest extends UpgradeFixture {
 
     @Test
     void when_a_tablespace_has_another_directory_on_each_member_then_its_files_stay_there() throws Exception {
-        assumeTrue(NextRelease.differs(), "pg_upgrade refuses tablespaces within one release; set NEXT_PG_CONFIG");
         create(3, Map.of());
+        // pg_upgrade refuses tablespaces within one release.
+        NextRelease next = NextRelease.other(cluster.nodes().get(0).host());
         Disks.mapTablespaces(cluster);
         start(2);
         cluster.nodes()
@@ -174,8 +174,7 @@ final class UpgradeVariantsTest extends UpgradeFixture {
         TestNode primary = cluster.primary();
         List<String> inodes = inodes(cluster.nodes());
 
-        underLoad(load ->
-                Tool.through(primary).text(NextRelease.of(primary.host()).upgrade("--yes")));
+        underLoad(load -> Tool.through(primary).text(next.upgrade("--yes")));
 
         upgrades.awaitAllExcept();
         assertEquals(inodes, inodes(cluster.nodes()));

@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -34,7 +35,7 @@ final class LossHintsTest extends SitesFixture {
         disconnectSites();
         n1.rows("INSERT INTO orders VALUES (2)");
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         return n2;
     }
 
@@ -69,10 +70,8 @@ final class LossHintsTest extends SitesFixture {
         n3.rows("ALTER SYSTEM RESET recovery_min_apply_delay");
         n3.reload();
         Await.value(
-                "the warning has gone",
-                () -> pgraft(n2, "recover", "--dry-run"),
-                plan -> !plan.contains("may have more WAL"));
-        pgraft(n2, "recover", "--yes");
+                "the warning has gone", () -> recover(n2, "--dry-run"), plan -> !plan.contains("may have more WAL"));
+        recover(n2, "--yes");
         awaitRows(b, 3);
     }
 
@@ -88,7 +87,7 @@ final class LossHintsTest extends SitesFixture {
         n3.rows("ALTER SYSTEM RESET pgraft.failover_priority");
         restart(n3);
         awaitOutput(n2, "make n3 the primary", "recover", "--dry-run");
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         awaitRows(b, 2);
     }
 
@@ -145,7 +144,7 @@ final class LossHintsTest extends SitesFixture {
         for (TestNode node : others) {
             node.stop("fast");
         }
-        assertContains(pgraft(n3, "recover", "--yes"), "n3 is the primary");
+        assertContains(recover(n3, "--yes"), "n3 is the primary");
         awaitRows(List.of(n3), 1);
     }
 

@@ -3,6 +3,7 @@ package org.pgraft.scenarios.sites;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.TestNode;
@@ -33,7 +34,7 @@ final class OrdinaryDayTest extends SitesFixture {
         disconnectSites();
         n1.rows("INSERT INTO orders VALUES (2)");
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         machines.cluster().heal();
         awaitDetail(n2, n1, "has data from before the recovery");
 
@@ -47,7 +48,7 @@ final class OrdinaryDayTest extends SitesFixture {
         awaitRows(b, 1);
         n1.kill();
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
 
         assertContains(pgraft(n1, "leave", "--yes", "--force"), "is stopped; its copy of the data stays");
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.util.List;
 import java.util.regex.Matcher;
@@ -108,7 +109,7 @@ final class OtherCopiesTest extends SitesFixture {
         assertContains(hint, "stop PostgreSQL on n2 and n3, run pgraft recover on n4, and start the stopped servers");
         n2.stop("fast");
         witness.stop("fast");
-        pgraft(b.get(0), "recover", "--yes");
+        recover(b.get(0), "--yes");
         n2.startServer();
         witness.startServer();
         awaitRows(b, 1002);
@@ -232,12 +233,12 @@ final class OtherCopiesTest extends SitesFixture {
         TestNode n2 = loseSiteAfterArchiving(4);
         n1.kill();
 
-        String plan = pgraft(n2, "recover", "--dry-run");
+        String plan = recover(n2, "--dry-run");
         assertContains(plan, "the WAL archive has more WAL than n2");
         copyFiles(n2, plan);
         Await.until(
                 "n2 has started", () -> Machines.run(n2, "recover", "--dry-run").status() == 0);
-        String output = pgraft(n2, "recover", "--yes");
+        String output = recover(n2, "--yes");
         assertFalse(output.contains("archive"), output);
         assertEquals(5, n2.number("SELECT count(*) FROM orders"));
     }
@@ -264,7 +265,7 @@ final class OtherCopiesTest extends SitesFixture {
         n1.kill();
         awaitNoLeader(n2);
 
-        Matcher files = find("copy the files (\\w{16})(\\w+) to \\1(\\w+) ", pgraft(n2, "recover", "--dry-run"));
+        Matcher files = find("copy the files (\\w{16})(\\w+) to \\1(\\w+) ", recover(n2, "--dry-run"));
         n2.stop("fast");
         for (int i = Integer.parseInt(files.group(2), 16); i <= Integer.parseInt(files.group(3), 16); i++) {
             String name = files.group(1) + "%08X".formatted(i);
@@ -274,7 +275,7 @@ final class OtherCopiesTest extends SitesFixture {
         }
         n2.startServer();
         awaitOutput(n2, "make n2 the primary", "recover", "--dry-run");
-        String output = pgraft(n2, "recover", "--yes");
+        String output = recover(n2, "--yes");
         assertFalse(output.contains("archive"), output);
         awaitRows(b, 4);
     }
@@ -294,9 +295,9 @@ final class OtherCopiesTest extends SitesFixture {
         n1.kill();
         awaitNoLeader(n2);
 
-        copyFiles(n2, pgraft(n2, "recover", "--dry-run"));
+        copyFiles(n2, recover(n2, "--dry-run"));
         String plan = awaitOutput(n2, "which lacks the last WAL of n2", "recover", "--dry-run");
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         String timeline = find("run pgraft restore --latest (\\S+) after", plan).group(1);
         pgraft(n2, "restore", "--latest", timeline, "--backup=" + backups, "--yes");
         assertEquals(3, n2.number("SELECT sum(id) FROM orders"));
@@ -320,7 +321,7 @@ final class OtherCopiesTest extends SitesFixture {
         }
         Await.until(
                 "n2 has started", () -> Machines.run(n2, "recover", "--dry-run").status() == 0);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         assertEquals(4, n2.number("SELECT count(*) FROM orders"));
     }
 
@@ -328,14 +329,14 @@ final class OtherCopiesTest extends SitesFixture {
     void when_the_archive_was_cleaned_or_hangs_then_recover_says_so_and_a_restore_keeps_the_commits() throws Exception {
         TestNode n2 = loseSiteAfterArchiving(2);
         loseFirstServerAndOldArchive();
-        Matcher restore = find("pgraft restore --latest (\\S+) (\\S+)", pgraft(n2, "recover", "--dry-run"));
+        Matcher restore = find("pgraft restore --latest (\\S+) (\\S+)", recover(n2, "--dry-run"));
 
         String history = archive + "/00000003.history";
         n1.host().run("mkfifo", history).orFail("mkfifo");
-        assertContains(pgraft(n2, "recover", "--dry-run"), "the WAL archive has not answered", "make n2 the primary");
+        assertContains(recover(n2, "--dry-run"), "the WAL archive has not answered", "make n2 the primary");
         n1.host().run("rm", history).orFail("rm");
 
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         pgraft(n2, "restore", "--latest", restore.group(1), restore.group(2), "--backup=" + backups, "--yes");
         awaitRows(b, 5);
     }
@@ -344,7 +345,7 @@ final class OtherCopiesTest extends SitesFixture {
     void when_the_old_site_has_the_latest_timeline_then_a_new_cluster_does_not_restore_its_branch() throws Exception {
         TestNode n2 = loseSiteAfterArchiving(0);
         backUp(n1, "monday");
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         n2.rows("INSERT INTO orders VALUES (7)");
         backUp(n2, "tuesday");
         archiveRows(n2, 1);

@@ -3,6 +3,7 @@ package org.pgraft.scenarios.sites;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -138,7 +139,7 @@ final class PoolerMembersTest extends SitesFixture {
         List<NodeHost> production = List.of(n1.host(), pooler.machine().host());
         n2.host().isolateFrom(production);
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         n1.rows("INSERT INTO orders VALUES (2)");
         assertRefused("n2 can then no longer fence this cluster", n1, "remove", "n2");
         pgraft(n1, "remove", "n2", "--yes");
@@ -182,7 +183,7 @@ final class PoolerMembersTest extends SitesFixture {
         pgraft(n1, "remove", "n4", "--yes");
         n1.rows("INSERT INTO orders VALUES (2)");
         awaitNoLeader(n4);
-        pgraft(n4, "recover", "--yes");
+        recover(n4, "--yes");
 
         machines.cluster().heal();
         awaitTwoClusters(true);
@@ -208,7 +209,7 @@ final class PoolerMembersTest extends SitesFixture {
         try (Session client = pooler.connect()) {
             disconnectSites();
             awaitNoLeader(n2);
-            pgraft(n2, "recover", "--yes");
+            recover(n2, "--yes");
             awaitServer(pooler::connect, n2);
             assertEquals(n2.host().clientAddress(), client.text(SERVER));
             awaitServer(pooler::connectForReads, n2);

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.List;
@@ -40,10 +41,7 @@ final class RecoveryTest extends SitesFixture {
         awaitNoLeader(n3);
 
         assertContains(
-                pgraft(n2, "recover", "--yes"),
-                "still runs, it accepts writes",
-                "n3 is the primary",
-                "n2 streams from n3");
+                recover(n2, "--yes"), "still runs, it accepts writes", "n3 is the primary", "n2 streams from n3");
         n3.rows("INSERT INTO orders VALUES (5)");
         awaitRows(b, 3);
         assertEquals("kept", n2.get("key"));
@@ -84,7 +82,7 @@ final class RecoveryTest extends SitesFixture {
         n2.launch();
         Await.until("n2 has replayed its WAL", () -> n2.logged("consistent recovery state reached") > starts);
 
-        assertContains(pgraft(n2, "recover", "--yes"), "last commit on this server is unknown", "n2 is the primary");
+        assertContains(recover(n2, "--yes"), "last commit on this server is unknown", "n2 is the primary");
         awaitWrite(n2);
         awaitRows(b, 2);
     }
@@ -127,7 +125,7 @@ final class RecoveryTest extends SitesFixture {
         }
         Await.until("n4 waits", () -> n4.text("SHOW pgraft.problem").contains("waits for"));
 
-        pgraft(n4, "recover", "--yes");
+        recover(n4, "--yes");
         assertEquals("n4 n5 n6", voters(n4));
         for (TestNode node : a) {
             node.startServer();
@@ -160,7 +158,7 @@ final class RecoveryTest extends SitesFixture {
         Machines.reinstall(n1);
         awaitNoLeader(n3);
 
-        assertContains(pgraft(n3, "recover", "--yes"), "n3 is the primary", "replace lost ones");
+        assertContains(recover(n3, "--yes"), "n3 is the primary", "replace lost ones");
         assertContains(
                 n3.text("SELECT string_agg(hint, ' ') FROM pgraft_doctor()"), "Members from before the recovery");
         assertRefused("have not returned since the recovery: n1, n2", n3, "rotate", "--yes");
@@ -188,7 +186,7 @@ final class RecoveryTest extends SitesFixture {
         awaitNoLeader(n2);
         awaitNoLeader(n3);
 
-        TestCluster.inParallel(b, node -> pgraft(node, "recover", "--yes"));
+        TestCluster.inParallel(b, node -> recover(node, "--yes"));
         n2.rows("INSERT INTO orders VALUES (2)");
         n3.rows("INSERT INTO orders VALUES (3)");
         machines.cluster().heal();
@@ -242,7 +240,7 @@ final class RecoveryTest extends SitesFixture {
         awaitArchived(n1);
         n1.kill();
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
         n2.rows("INSERT INTO orders VALUES (4)");
         awaitArchived(n2);
 

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -83,7 +84,7 @@ final class SiteSwitchTest extends SitesFixture {
         n1.startServer();
         awaitWrite(n1);
         awaitNoLeader(n2);
-        assertContains(pgraft(n2, "recover", "--dry-run"), "its site is read-only");
+        assertContains(recover(n2, "--dry-run"), "its site is read-only");
     }
 
     @Test

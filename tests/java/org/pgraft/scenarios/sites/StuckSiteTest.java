@@ -3,7 +3,7 @@ package org.pgraft.scenarios.sites;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.pgraft.harness.Machines.assertRefused;
-import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.List;
@@ -58,7 +58,7 @@ final class StuckSiteTest extends SitesFixture {
         awaitState(n1, n2, "streaming");
         disconnectSites();
         awaitNoLeader(n2);
-        pgraft(n2, "recover", "--yes");
+        recover(n2, "--yes");
 
         disk.stall("s", n1.engineData());
         try {

@@ -10,6 +10,7 @@ import static org.pgraft.harness.Machines.assertRefused;
 import static org.pgraft.harness.Machines.configuration;
 import static org.pgraft.harness.Machines.join;
 import static org.pgraft.harness.Machines.pgraft;
+import static org.pgraft.harness.Machines.recover;
 import static org.pgraft.harness.Machines.token;
 
 import java.sql.SQLException;
@@ -96,7 +97,7 @@ final class JoinTest extends MachinesFixture {
         n1.kill();
         Await.until("n2 knows no leader", () -> n2.number("SELECT pgraft_get_leader()") == 0);
         assertTrue(n2.truth("SELECT pg_is_in_recovery()"));
-        assertContains(pgraft(n2, "recover", "--yes"), "changes of keys that n2 lacks are lost", "n2 is the primary");
+        assertContains(recover(n2, "--yes"), "changes of keys that n2 lacks are lost", "n2 is the primary");
         awaitWrite(n2);
         assertEquals(1, n2.number("TABLE kept"));
         assertEquals("kept", n2.get("key"));

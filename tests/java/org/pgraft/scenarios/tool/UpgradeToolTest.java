@@ -181,7 +181,7 @@ class UpgradeToolTest extends ClusterTest {
         assertContains(tool.error(1, ".detail", "upgrade", "99", archive, restore), "is not installed");
         assertEquals(before, tool.json(".settings", "config", "show"));
 
-        assumeTrue(NextRelease.differs(), "the rest needs NEXT_PG_CONFIG");
+        next = NextRelease.other(host);
         tool.text(next.upgrade("--check", archive, restore));
         assertEquals(before, tool.json(".settings", "config", "show"));
         String kept = database.standbys().get(0).name();
