@@ -34,8 +34,9 @@ public record Upgrades(FailoverCluster cluster) {
 
     /** Repeats an order until it is accepted. The leader learns a moment later than a test that a standby streams. */
     public void order(String action, String... options) throws InterruptedException {
-        awaitAnswer(Stream.concat(Stream.of(action), Stream.of(options))
-                .collect(Collectors.joining("', '", "SELECT pgraft_cutover_order('", "')")));
+        String order = Stream.concat(Stream.of(action), Stream.of(options))
+                .collect(Collectors.joining("', '", "SELECT pgraft_cutover_order('", "')"));
+        Await.accepted("the order \"" + action + "\" is accepted", () -> ask(order));
     }
 
     /** Starts the checks and the rehearsal. */

@@ -10,8 +10,10 @@ import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.Output;
@@ -108,6 +110,7 @@ final class RecoveryTest extends SitesFixture {
     }
 
     @Test
+    @Timeout(value = 15, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD) // six servers
     void when_a_site_is_destroyed_and_returns_then_it_never_has_a_primary_and_can_take_over_again() throws Exception {
         form(3, 3);
         TestNode n4 = b.get(0);
