@@ -14,6 +14,7 @@ import org.pgraft.harness.PatchedBuild;
 /** Faults in the middle of an upgrade of pgraft. The primary and the leader move between the versions. */
 @Tag("cluster")
 @Tag("long")
+@Tag("timing") // the faults must outlast the timeouts, and the recovery has a time limit
 @Timeout(value = 20, unit = TimeUnit.MINUTES, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
 @ExtendWith(LogsOnFailure.class)
 final class MixedVersionsChaosTest {
