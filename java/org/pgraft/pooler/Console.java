@@ -89,9 +89,12 @@ final class Console implements Closeable {
         socket.query("RELOAD");
     }
 
-    /** Closes the idle connections to servers, and each other one when its client has released it. */
-    void reconnect() throws IOException {
-        socket.query("RECONNECT");
+    /**
+     * Closes the idle connections to servers, and each other one when its client has released it. Between the two
+     * commands, a waiting client would begin a login, and RELOAD would end it.
+     */
+    void reconnectAndReload() throws IOException {
+        socket.runTogether("RECONNECT", "RELOAD");
     }
 
     /** Until the next {@link #reload}, pools that have a connection to a server open no other one. */

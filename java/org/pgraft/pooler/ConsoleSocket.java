@@ -66,6 +66,13 @@ final class ConsoleSocket implements Closeable {
         return receiveRows();
     }
 
+    /** Runs two commands, between which PgBouncer serves no client. After an error, the connection must be closed. */
+    void runTogether(String first, String second) throws IOException {
+        send(message('Q', first + "\0"), message('Q', second + "\0"));
+        receiveRows();
+        receiveRows();
+    }
+
     /**
      * Sends commands, and ends the connection. PgBouncer receives them together, so it serves no client between them.
      * Returns when it has read all, also if the last one has not completed. Errors of the commands are ignored.

@@ -174,10 +174,11 @@ final class PgBouncer {
             console.pause();
         } else {
             if (outdated) {
-                console.reconnect();
+                console.reconnectAndReload();
                 outdated = false;
+            } else {
+                console.reload();
             }
-            console.reload();
             if (!suspendFirst) {
                 console.suspend(List.of().equals(applied));
             }
