@@ -174,7 +174,11 @@ final class UpgradeVariantsTest extends UpgradeFixture {
         TestNode primary = cluster.primary();
         List<String> inodes = inodes(cluster.nodes());
 
-        underLoad(load -> Tool.through(primary).text(next.upgrade("--yes")));
+        underLoad(load -> {
+            // The new release can be an older minor release; see pg_attver in docs/how-to/major-upgrade.md.
+            primary.rows("UPDATE pg_attribute SET attoptions = NULL WHERE attrelid >= 16384");
+            Tool.through(primary).text(next.upgrade("--yes"));
+        });
 
         upgrades.awaitAllExcept();
         assertEquals(inodes, inodes(cluster.nodes()));
