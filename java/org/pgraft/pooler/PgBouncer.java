@@ -164,10 +164,12 @@ final class PgBouncer {
         refused.clear();
         // Otherwise a client could begin a login just after the wait. In a pause, none does.
         final boolean suspendFirst = !urgent && !route.isEmpty() && applied != null && !applied.isEmpty();
-        if (suspendFirst) {
-            console.suspend(false);
-        }
         if (!urgent) {
+            // This comes first because it fails if PgBouncer has restarted. Nothing would resume the new one.
+            console.stopGrowth();
+            if (suspendFirst) {
+                console.suspend(false);
+            }
             awaitLogins();
         }
         if (route.isEmpty()) {
@@ -199,7 +201,6 @@ final class PgBouncer {
      * until the next login succeeds.
      */
     private void awaitLogins() throws IOException {
-        console.stopGrowth();
         waitWhile(() -> console.servers().starting() > 0, LOGINS_NANOS);
     }
 
