@@ -90,8 +90,8 @@ final class Console implements Closeable {
     }
 
     /**
-     * Closes the idle connections to servers, and each other one when its client has released it. Between the two
-     * commands, a waiting client would begin a login, and RELOAD would end it.
+     * Closes the idle connections to servers, and each other one when its client has released it. The commands are sent
+     * together. Otherwise a waiting client could begin a login between them, and RELOAD would end it.
      */
     void reconnectAndReload() throws IOException {
         socket.runTogether("RECONNECT", "RELOAD");
