@@ -19,10 +19,18 @@ final class MachineLock {
     /** Null if this JVM has no lock. */
     private static FileChannel file;
 
+    private static boolean exclusive;
+
     private MachineLock() {}
 
-    /** Releases the lock of this JVM, and waits for a new one. */
+    /**
+     * Releases the lock of this JVM, and waits for a new one. Consecutive tests that run alone keep the lock. Otherwise
+     * each of them would wait for the longest of the scenarios that begin in between.
+     */
     static synchronized void acquire(boolean alone) throws IOException {
+        if (alone && exclusive) {
+            return;
+        }
         release();
         file = FileChannel.open(
                 Path.of(System.getProperty("pgraft.test.work"), "machine.lock"),
@@ -32,12 +40,14 @@ final class MachineLock {
         FileLock queue = file.lock(QUEUE, 1, false);
         file.lock(MACHINE, 1, !alone);
         queue.release();
+        exclusive = alone;
     }
 
     static synchronized void release() throws IOException {
         if (file != null) {
             file.close();
             file = null;
+            exclusive = false;
         }
     }
 }
