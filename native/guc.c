@@ -38,8 +38,6 @@ int pgraft_read_consistency;
 int pgraft_on_jvm_crash;
 char *pgraft_libjvm;
 char *pgraft_jvm_options;
-char *pgraft_notify_database;
-char *pgraft_notify_keys;
 char *pgraft_replication_options;
 char *pgraft_credentials_dir;
 char *pgraft_tablespace_mapping;
@@ -302,12 +300,6 @@ pgraft_define_settings(void)
 	define_jvm();
 	define_choice("pgraft.read_consistency", "Default consistency of reads.", NULL, &pgraft_read_consistency,
 				  PGRAFT_READ_LINEARIZABLE, read_consistencies, PGC_USERSET);
-	define_text("pgraft.notify_database", "Database in which events are sent with NOTIFY.",
-				"If empty, no notifications are sent.", &pgraft_notify_database, "", PGC_POSTMASTER, 0,
-				pgraft_check_notify_database);
-	define_text("pgraft.notify_keys", "Prefix of the keys whose changes are sent with NOTIFY.",
-				"\"*\" means all keys. If empty, changes are not sent.", &pgraft_notify_keys, "", PGC_POSTMASTER, 0,
-				NULL);
 	MarkGUCPrefixReserved("pgraft");
 }
 

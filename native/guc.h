@@ -32,8 +32,6 @@ extern int pgraft_read_consistency;
 extern int pgraft_on_jvm_crash;
 extern char *pgraft_libjvm;
 extern char *pgraft_jvm_options;
-extern char *pgraft_notify_database;
-extern char *pgraft_notify_keys;
 extern char *pgraft_replication_options;
 extern char *pgraft_credentials_dir;
 extern char *pgraft_tablespace_mapping;

@@ -106,17 +106,6 @@ pgraft_check_data_dir(char **newval, void **extra, GucSource source)
 }
 
 bool
-pgraft_check_notify_database(char **newval, void **extra, GucSource source)
-{
-	if (strlen(*newval) >= NAMEDATALEN)
-	{
-		GUC_check_errdetail("Database names have at most %d bytes.", NAMEDATALEN - 1);
-		return false;
-	}
-	return true;
-}
-
-bool
 pgraft_check_failover(bool *newval, void **extra, GucSource source)
 {
 	take_over_settings(source);

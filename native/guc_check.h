@@ -10,7 +10,6 @@ extern bool pgraft_check_base_backup(char **newval, void **extra, GucSource sour
 extern bool pgraft_check_replication_options(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_cluster_id(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_data_dir(char **newval, void **extra, GucSource source);
-extern bool pgraft_check_notify_database(char **newval, void **extra, GucSource source);
 extern bool pgraft_check_failover(bool *newval, void **extra, GucSource source);
 
 #endif /* PGRAFT_GUC_CHECK_H */

@@ -31,7 +31,6 @@
 #include "failover/settings/tls_reload.h"
 #include "failover/settings/upgrade_defaults.h"
 #include "guc.h"
-#include "notifier/notifier.h"
 #include "shmem/shared.h"
 #include "sql/create_tablespace.h"
 #include "sql/kv_lease.h"
@@ -114,5 +113,4 @@ _PG_init(void)
 	/* If max_worker_processes is too low, the last one is missing. */
 	if (pgraft_failover_enabled)
 		pgraft_probe_register();
-	pgraft_notifier_register();
 }

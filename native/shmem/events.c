@@ -94,7 +94,6 @@ wake_readers(void)
 	 */
 	pg_memory_barrier();
 	pgraft_watchers_wake(pgraft_event_watchers());
-	pgraft_set_latch_of((int32) pg_atomic_read_u32(&pgraft_shared->notifier_procno));
 }
 
 /* The last event about the leader lease was leader_lease_acquired. */

@@ -94,8 +94,6 @@ create_shared_memory(void)
 		memset(pgraft_shared, 0, layout.off_large);
 		memcpy(pgraft_shared, &layout, sizeof(layout));
 		pg_atomic_init_u32(&pgraft_shared->worker_procno, PG_UINT32_MAX);
-		pg_atomic_init_u32(&pgraft_shared->notifier_procno, PG_UINT32_MAX);
-		pg_atomic_init_u64(&pgraft_events_area()->notified, PG_UINT64_MAX);
 		pgraft_pooler_page()->count = MaxBackends;
 		pgraft_shared->created_at = GetCurrentTimestamp();
 	}

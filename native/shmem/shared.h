@@ -222,10 +222,6 @@ typedef struct PgraftEvent
 typedef struct PgraftEvents
 {
 	pg_atomic_uint64 last; /* highest id, 0: no event yet */
-	/* The notifier has sent the events up to this id; PG_UINT64_MAX: none yet. */
-	pg_atomic_uint64 notified;
-	/* The notifier next sends the changes of this revision; 0: not known yet. */
-	pg_atomic_uint64 notified_revision;
 	PgraftEvent entries[PGRAFT_EVENTS_MAX];
 } PgraftEvents;
 
@@ -257,7 +253,7 @@ typedef struct PgraftShared
 	pg_atomic_uint64 store_changed;
 	uint64 off_watchers;
 	uint32 nwatch;					  /* 64-bit words in a bitmap of processes */
-	pg_atomic_uint32 notifier_procno; /* -1: no notifier */
+	uint32 reserved3;
 	uint64 off_events;
 	uint64 off_event_watchers;
 	uint64 off_store_readers;

@@ -62,8 +62,8 @@ pgraft_reserved_worker_install(void)
 void
 pgraft_reserved_worker_round(void)
 {
-	/* These workers have their slots already, but start after the promotion. */
-	int others = RecoveryInProgress() ? (max_logical_replication_workers > 0) + (pgraft_notify_database[0] != '\0') : 0;
+	/* The launcher of logical replication has its slot already, but starts after the promotion. */
+	int others = RecoveryInProgress() && max_logical_replication_workers > 0 ? 1 : 0;
 
 	for (int i = MaxConnections; i < MaxBackends; i++)
 	{

@@ -103,7 +103,6 @@ final class ArchitectureTest {
             "failover/wal",
             "failover",
             "worker",
-            "notifier",
             "sql");
 
     /** Constants are copied by the compiler, so that only the import shows where they come from. */

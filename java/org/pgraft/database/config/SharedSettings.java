@@ -28,7 +28,7 @@ public final class SharedSettings {
 
     /** A witness has no data and no clients, and can be a much smaller machine. */
     static boolean appliesToWitness(String name) {
-        return name.startsWith("pgraft.") && !name.startsWith("pgraft.notify_") && !name.equals("pgraft.role_command");
+        return name.startsWith("pgraft.") && !name.equals("pgraft.role_command");
     }
 
     static boolean isFile(String name) {

@@ -28,7 +28,7 @@ final class SqlPagesTest {
     void when_the_sql_of_the_pages_is_executed_then_its_output_matches() throws Exception {
         int typed = 0;
         try (TestCluster cluster = TestCluster.started(
-                3, Map.of("pgraft.notify_database", "postgres", "pgraft.notify_keys", "orders/", "timezone", "UTC"))) {
+                3, Map.of("timezone", "UTC"))) {
             // The examples expect this state.
             TestNode first = cluster.node(1);
             Await.until(

@@ -109,9 +109,6 @@ final class StableNamesTest {
                 "json /status.json elections",
                 WORD,
                 paragraph("java/org/pgraft/database/status/FailoverOverview.java", "Row row("));
-        String key = "'(\\w+)', (?:\\$\\d|pg_catalog)";
-        add("json pgraft_events", "(?!'pgraft_)" + key, read("native/notifier/notifier.c"));
-        add("json pgraft_keys", "(?!'pgraft_)" + key, read("native/notifier/notify_keys.c"));
     }
 
     private void addMetrics() throws IOException {

@@ -2,7 +2,6 @@ package org.pgraft.scenarios.failover;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -31,7 +30,6 @@ import org.pgraft.harness.TestPooler;
 import org.pgraft.harness.Tool;
 import org.pgraft.harness.WaitingCommit;
 import org.pgraft.scenarios.ClusterTest;
-import org.postgresql.PGConnection;
 
 /**
  * The connections and hooks that docs/explanation/security.md lists. A {@link HostileRole} owns the database that they
@@ -43,7 +41,7 @@ final class HostileRoleTest extends ClusterTest {
 
     @RegisterExtension
     static final PooledCluster CLUSTER =
-            new PooledCluster(Map.of("pgraft.notify_database", "postgres", "pgraft.standby_timeout", "5s"));
+            new PooledCluster(Map.of("pgraft.standby_timeout", "5s"));
 
     private FailoverCluster cluster;
     private HostileRole mallory;
@@ -188,8 +186,6 @@ final class HostileRoleTest extends ClusterTest {
         receivers.end();
         TestNode primary = cluster.primary();
 
-        try (Session listener = primary.connect()) {
-            listener.run("LISTEN pgraft_events");
             cluster.start(old);
             cluster.awaitStreaming();
             assertTrue(old.logged("servers diverged at WAL location") > 0, "pg_rewind has run");
@@ -209,11 +205,6 @@ final class HostileRoleTest extends ClusterTest {
                                     "SELECT state = 'streaming' FROM pgraft_failover_status() WHERE name = ?",
                                     old.name()));
             primary.rows("SELECT pgraft_failover_pause(), pgraft_failover_resume(), pgraft_snapshot()");
-            assertNotEquals(
-                    0,
-                    listener.connection().unwrap(PGConnection.class).getNotifications(90_000).length,
-                    "the notifier has run");
-        }
         assertEquals(0, old.number("SELECT count(error) FROM pgraft_check_replication()"));
         assertEquals(0, old.logged(PASSWORD));
     }

@@ -27,21 +27,17 @@ final class WorkerProcessTest extends ClusterTest {
             "VTALRM", "PROF", "IO", "PWR", "SYS", "34", "62", "64");
 
     @Test
-    void when_background_workers_get_signals_then_they_continue() throws Exception {
-        TestNode node = cluster(1, Map.of("pgraft.notify_database", "postgres")).node(1);
-        String notifier = "SELECT coalesce(max(pid), 0) FROM pg_stat_activity WHERE backend_type = 'pgraft notifier'";
+    void when_the_worker_gets_signals_then_it_continues() throws Exception {
+        TestNode node = cluster(1).node(1);
         long worker = node.worker();
-        long notifierPid = Await.value("the notifier runs", () -> node.number(notifier), pid -> pid > 0);
         String started = node.text("SELECT pg_postmaster_start_time()");
         try (Session session = node.connect()) {
             for (String signal : SIGNALS) {
                 node.signal(worker, signal);
-                node.signal(notifierPid, signal);
                 session.truth("SELECT pgraft_kv_put('signal', ?)", signal);
                 assertEquals(signal, session.text("SELECT pgraft_kv_get('signal')"));
             }
             assertEquals(worker, session.number("SELECT worker_pid FROM pgraft_node_status()"));
-            assertEquals(notifierPid, session.number(notifier));
             assertEquals(started, session.text("SELECT pg_postmaster_start_time()"));
         }
         // SIGQUIT from the postmaster works.
