@@ -50,7 +50,7 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
-	panels check check-release test-classes matrix coverage format lint analyze reference site demo demo-picture \
+	check check-release test-classes matrix coverage format lint analyze reference site demo demo-picture \
 	deb sbom chart kubernetes arm64 release reproducible soak clean headers help FORCE require-server require-jdk
 
 ##@ Start here
@@ -218,9 +218,6 @@ chart: ## lint and render the Helm chart
 kubernetes: all ## test the Helm chart on a Kubernetes with one node (TEST=Name)
 	@tests/kubernetes/run $(MAVEN) test -Dtest.groups=kubernetes -Dtest.excludedGroups= \
 		-Dtest.options='$(LIGHT_JVM)' $(SELECTED)
-
-panels: all ## create the picture of the dashboard for docs/reference/metrics.md
-	@tests/with_servers $(MAVEN) test -Dtest.groups=panels -Dtest.excludedGroups=
 
 check-release: ## run all tests, and build the files of a release; many hours
 	@tests/check --release

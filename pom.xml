@@ -81,7 +81,7 @@
     <!-- which tests run; targets of the Makefile such as "it" and "chaos" pick others -->
     <test.groups/>
     <test.order>alphabetical</test.order>
-    <test.excludedGroups>cluster,guard,chaos,soak,mutations,bench,panels,kubernetes</test.excludedGroups>
+    <test.excludedGroups>cluster,guard,chaos,soak,mutations,bench,kubernetes</test.excludedGroups>
     <!-- With one, Java before 25 starts a thread for each asynchronous call. Many calls of the tests wait. -->
     <test.parallelism>1</test.parallelism>
     <!-- further options for the JVM of the tests -->

@@ -13,27 +13,9 @@ import java.util.Map;
  * A panel of the Grafana dashboard in {@code docs/monitoring/dashboard.json}.
  *
  * @param title title of the panel
- * @param unit unit of the values, in Grafana's notation
- * @param targets queries of the panel
+ * @param queries its PromQL queries, for the test cluster
  */
-public record Panel(String title, String unit, List<Target> targets) {
-    /**
-     * A query of a panel.
-     *
-     * @param query PromQL query for the test cluster
-     * @param legend Grafana's legend format, with labels in double braces
-     */
-    public record Target(String query, String legend) {
-        /** Legend of the series with the given labels. */
-        public String name(Map<String, String> labels) {
-            String name = legend;
-            for (Map.Entry<String, String> label : labels.entrySet()) {
-                name = name.replace("{{" + label.getKey() + "}}", label.getValue());
-            }
-            return name;
-        }
-    }
-
+public record Panel(String title, List<String> queries) {
     /** All panels, in the order of the dashboard. */
     public static List<Panel> ofTheDashboard() throws IOException {
         List<Panel> panels = new ArrayList<>();
@@ -41,20 +23,11 @@ public record Panel(String title, String unit, List<Target> targets) {
                 .getAsJsonObject();
         for (JsonElement element : dashboard.getAsJsonArray("panels")) {
             JsonObject panel = element.getAsJsonObject();
-            List<Target> targets = new ArrayList<>();
-            for (JsonElement each : panel.getAsJsonArray("targets")) {
-                JsonObject target = each.getAsJsonObject();
-                targets.add(new Target(
-                        target.get("expr").getAsString().replace("$job", Prometheus.JOB),
-                        target.get("legendFormat").getAsString()));
+            List<String> queries = new ArrayList<>();
+            for (JsonElement target : panel.getAsJsonArray("targets")) {
+                queries.add(target.getAsJsonObject().get("expr").getAsString().replace("$job", Prometheus.JOB));
             }
-            panels.add(new Panel(
-                    panel.get("title").getAsString(),
-                    panel.getAsJsonObject("fieldConfig")
-                            .getAsJsonObject("defaults")
-                            .get("unit")
-                            .getAsString(),
-                    targets));
+            panels.add(new Panel(panel.get("title").getAsString(), queries));
         }
         return panels;
     }

@@ -37,14 +37,6 @@ public final class Prometheus implements AutoCloseable {
     private final Process process;
     private final int port;
 
-    /**
-     * Result of a range query.
-     *
-     * @param labels labels of the series
-     * @param points points of seconds since 1970 and value, which can be NaN
-     */
-    public record Series(Map<String, String> labels, List<double[]> points) {}
-
     private Prometheus(Process process, int port) {
         this.process = process;
         this.port = port;
@@ -130,40 +122,12 @@ public final class Prometheus implements AutoCloseable {
         return hasData("ALERTS{alertname=\"" + alert + "\",alertstate=\"firing\"}");
     }
 
-    /** Runs a range query with a step of one second. */
-    public List<Series> range(String query, Instant from, Instant to) throws IOException, InterruptedException {
-        List<Series> all = new ArrayList<>();
-        for (JsonElement element : result("/api/v1/query_range?step=1&start=" + from.getEpochSecond() + "&end="
-                + to.getEpochSecond() + "&query=" + encoded(query))) {
-            JsonObject series = element.getAsJsonObject();
-            Map<String, String> labels = new TreeMap<>();
-            series.getAsJsonObject("metric").asMap().forEach((name, value) -> labels.put(name, value.getAsString()));
-            List<double[]> points = new ArrayList<>();
-            for (JsonElement pair : series.getAsJsonArray("values")) {
-                JsonArray point = pair.getAsJsonArray();
-                points.add(new double[] {
-                    point.get(0).getAsDouble(), value(point.get(1).getAsString())
-                });
-            }
-            all.add(new Series(labels, points));
-        }
-        return all;
-    }
-
     private JsonArray result(String path) throws IOException, InterruptedException {
         JsonObject answer = JsonParser.parseString(get(path)).getAsJsonObject();
         if (!answer.get("status").getAsString().equals("success")) {
             throw new IllegalStateException(path + ": " + answer);
         }
         return answer.getAsJsonObject("data").getAsJsonArray("result");
-    }
-
-    private static double value(String text) {
-        return switch (text) {
-            case "+Inf" -> Double.POSITIVE_INFINITY;
-            case "-Inf" -> Double.NEGATIVE_INFINITY;
-            default -> Double.parseDouble(text);
-        };
     }
 
     private static String encoded(String query) {

@@ -49,10 +49,10 @@ final class MonitoringTest extends ClusterTest {
                     Await.until("the rule has data: " + query, () -> prometheus.hasData(query));
                 }
                 for (Panel panel : Panel.ofTheDashboard()) {
-                    for (Panel.Target target : panel.targets()) {
+                    for (String query : panel.queries()) {
                         Await.until(
-                                panel.title() + " has data: " + target.query(),
-                                () -> prometheus.hasData(target.query()));
+                                panel.title() + " has data: " + query,
+                                () -> prometheus.hasData(query));
                     }
                 }
                 writing.awaitMore(1);
