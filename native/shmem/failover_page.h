@@ -15,7 +15,7 @@
 
 #define PGRAFT_STATUS_COLUMNS_SIZE 256
 
-/* The last result of pgraft_doctor(), also without failover; see worker/doctor.c. */
+/* The last result of pgraft_doctor(), also without failover; see query/doctor.c. */
 typedef struct PgraftDoctor
 {
 	int64 wanted;	  /* set by the engine, cleared by the worker */
@@ -24,7 +24,7 @@ typedef struct PgraftDoctor
 	char findings[16384]; /* a line for each row, with tabs between the columns */
 } PgraftDoctor;
 
-/* The search for missing locales and libraries; see worker/database_check.c. */
+/* The search for missing locales and libraries; see query/database_check.c. */
 typedef struct PgraftDatabaseCheck
 {
 	/* Written by sessions that want a new result. */
@@ -81,7 +81,7 @@ typedef struct PgraftBuffers
 	char tablespace_directory[64]; /* TABLESPACE_VERSION_DIRECTORY */
 } PgraftBuffers;
 
-/* What the server shall do.  Java: org.pgraft.database.server.PostgresServer.Action. */
+/* What the server shall do.  Java: org.pgraft.database.localserver.PostgresServer.Action. */
 typedef enum PgraftFailoverAction
 {
 	PGRAFT_FAILOVER_NONE = 0,
@@ -104,7 +104,7 @@ typedef enum PgraftServerRole
 	PGRAFT_SERVER_FAILED = 2 /* recovery has failed */
 } PgraftServerRole;
 
-/* What a server cannot solve alone.  Java: org.pgraft.database.server.PostgresServer.Problem. */
+/* What a server cannot solve alone.  Java: org.pgraft.database.localserver.PostgresServer.Problem. */
 typedef enum PgraftServerProblem
 {
 	PGRAFT_PROBLEM_NONE = 0,
@@ -310,7 +310,7 @@ typedef struct PgraftFailover
 	/* BOOTTIME of the reload whose TLS files PostgreSQL uses; 0: the start.  See tls_reload.c. */
 	int64 tls_reload_ns;
 
-	/* BOOTTIME of the last change of a role, and of the start of the last complete repair; see role_repair.c. */
+	/* BOOTTIME of the last change of a role, and of the start of the last complete repair; see member_roles.c. */
 	int64 roles_changed_ns;
 	int64 roles_checked_ns;
 

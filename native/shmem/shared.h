@@ -252,7 +252,7 @@ typedef struct PgraftShared
 	pg_atomic_uint64 watched;
 	pg_atomic_uint64 store_changed;
 	uint64 off_watchers;
-	uint32 nwatch;					  /* 64-bit words in a bitmap of processes */
+	uint32 nwatch; /* 64-bit words in a bitmap of processes */
 	uint32 reserved3;
 	uint64 off_events;
 	uint64 off_event_watchers;

@@ -18,7 +18,7 @@
 
 #include "shmem/status.h"
 #include "sql/rows.h"
-#include "worker/doctor.h"
+#include "query/doctor.h"
 
 PG_FUNCTION_INFO_V1(pgraft_doctor);
 

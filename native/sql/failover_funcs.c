@@ -180,7 +180,7 @@ pgraft_restart_cancel(PG_FUNCTION_ARGS)
 
 /* ---------- recovery from a lost majority ---------- */
 
-/* Returns rows; see org.pgraft.database.recovery.Survivors. */
+/* Returns rows; see org.pgraft.database.lostmajority.Survivors. */
 static List *
 recover(PgraftBytes founder, int flags)
 {

@@ -2,7 +2,7 @@
  * named_rows.c
  *	  Converts rows with named columns to the result type of a SQL function.
  *
- * The engine sends each value as text; see org.pgraft.node.protocol.Row.  The declaration of
+ * The engine sends each value as text; see org.pgraft.node.protocol.NamedRow.  The declaration of
  * the function selects the columns and their types.  A column that a row lacks is
  * null.  So a new column needs no C code.
  *

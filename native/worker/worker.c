@@ -34,7 +34,7 @@
 #include "failover/restart/maintenance.h"
 #include "failover/fence/postmaster_status.h"
 #include "failover/restart/restart.h"
-#include "failover/server.h"
+#include "failover/round.h"
 #include "failover/fence/sessions.h"
 #include "failover/settings/tls_reload.h"
 #include "guc.h"
@@ -45,23 +45,23 @@
 #include "shmem/shared.h"
 #include "shmem/watch.h"
 #include "store/store_release.h"
-#include "worker/catalog_locks.h"
+#include "failover/fence/catalog_locks.h"
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
-#include "worker/database_check.h"
+#include "query/database_check.h"
 #include "worker/disk_reserve.h"
-#include "worker/doctor.h"
+#include "query/doctor.h"
 #include "worker/engine_settings.h"
 #include "worker/jvm.h"
-#include "worker/log_progress.h"
+#include "probe/log_progress.h"
 #include "worker/orphaned_requests.h"
-#include "worker/probe.h"
+#include "probe/probe.h"
 #include "worker/process_limits.h"
 #include "worker/protect_buffers.h"
-#include "worker/reserved_worker.h"
+#include "query/reserved_worker.h"
 #include "worker/restart_backoff.h"
-#include "worker/role_repair.h"
-#include "worker/signals.h"
+#include "failover/fence/member_roles.h"
+#include "failover/background/signals.h"
 #include "worker/worker.h"
 
 #define TICK_MS			 100
@@ -176,6 +176,14 @@ worker_exits(int code, Datum argument)
 	report_exit();
 	/* Programs of the engine can hang, and nothing else would end them.  The worker leads its process group. */
 	(void) kill(-MyProcPid, SIGTERM);
+}
+
+/* The postmaster ends this process, so the engine has not failed. */
+static void
+quit(int status)
+{
+	pgraft_backoff_interrupted();
+	pgraft_end_process(status);
 }
 
 /* Resets the status that the previous worker has left. */
@@ -369,7 +377,7 @@ pgraft_worker_main(Datum argument)
 
 	pqsignal(SIGTERM, SignalHandlerForShutdownRequest);
 	pqsignal(SIGHUP, SignalHandlerForConfigReload);
-	pgraft_signals_prepare();
+	pgraft_signals_prepare(quit);
 	BackgroundWorkerUnblockSignals();
 	pgraft_backoff_space_starts();
 	CurrentMemoryContext = AllocSetContextCreate(TopMemoryContext, "pgraft worker", ALLOCSET_DEFAULT_SIZES);

@@ -2,7 +2,7 @@
  * backup_recovery.c
  *	  A temporary server that recovers a base backup.
  *
- * org.pgraft.database.cutover.restore.Recovery starts it in a folder, next to the running
+ * org.pgraft.database.restore.RestoreServer starts it in a folder, next to the running
  * server.  It has no engine and no clients.  At the end of the recovery, it reports its
  * position.  It then stops as a standby, or is promoted to a timeline that the cluster
  * has not used.  PostgreSQL alone can do neither at the end of the archive.

@@ -35,7 +35,7 @@
 #include "failover/wal/slots.h"
 #include "shmem/shared.h"
 
-/* Names of slots that belong to pgraft; see org.pgraft.database.server.SlotName. */
+/* Names of slots that belong to pgraft; see org.pgraft.database.localserver.SlotName. */
 #define SLOT_PREFIX "pgraft_"
 
 #define CHECK_MS		  5

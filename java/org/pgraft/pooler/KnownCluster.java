@@ -27,7 +27,7 @@ final class KnownCluster {
     private final Set<Address> distrusted = new LinkedHashSet<>();
 
     /** The last accepted answer at each address. */
-    private final Map<Address, Membership> answers = new HashMap<>();
+    private final Map<Address, ReportedMembers> answers = new HashMap<>();
 
     /** Empty before the first answer. */
     private String name;
@@ -58,7 +58,7 @@ final class KnownCluster {
         generation = Long.parseLong(saved.getOrDefault("generation", "0"));
         source = Integer.parseInt(saved.getOrDefault("source", "0"));
         words(saved.get("members"))
-                .forEach(word -> Membership.parse(word)
+                .forEach(word -> ReportedMembers.parse(word)
                         .forEach((node, address) -> address.ifPresent(found -> learned.put(found, node))));
         words(saved.get("distrusted")).map(Address::parse).forEach(distrusted::add);
         removed = words(saved.get("removed")).map(Integer::valueOf).collect(Collectors.toSet());
@@ -97,7 +97,7 @@ final class KnownCluster {
     }
 
     /** Why a server must not be used; empty if it may be. */
-    Optional<String> objection(Membership server) {
+    Optional<String> objection(ReportedMembers server) {
         final String remedy = ". If you have created the cluster again, repeat pgraft pooler setup";
         if (!name.isEmpty() && !name.equals(server.cluster())) {
             return Optional.of(
@@ -115,7 +115,7 @@ final class KnownCluster {
     }
 
     /** Records an answer. Returns whether it changes the generation, so that all other answers are outdated. */
-    boolean see(Address address, Membership server, boolean isPrimary) {
+    boolean see(Address address, ReportedMembers server, boolean isPrimary) {
         if (objection(server).isPresent() && !(isPrimary && hasRemovedSource(server))) {
             distrusted.add(address);
             answers.remove(address);
@@ -138,19 +138,19 @@ final class KnownCluster {
     }
 
     /** The agent can have missed a removal, and so have believed the recovery of a removed node. */
-    private boolean hasRemovedSource(Membership primary) {
+    private boolean hasRemovedSource(ReportedMembers primary) {
         return name.equals(primary.cluster())
                 && primary.generation() < generation
                 && primary.removed().contains(source);
     }
 
     /** Adds the addresses that a server has reported. Its list can be outdated, so nothing is removed. */
-    void addMembers(Membership server) {
+    void addMembers(ReportedMembers server) {
         server.members().forEach((node, address) -> address.ifPresent(found -> learned.put(found, node)));
     }
 
     /** Takes over the list of the primary. A member that does not respond keeps its addresses. */
-    void replaceMembers(Membership primary) {
+    void replaceMembers(ReportedMembers primary) {
         members = primary.members().keySet();
         removed = primary.removed();
         learned.entrySet()

@@ -63,7 +63,7 @@ final class Router {
     }
 
     /** Why a server with this answer is not used; empty if it can be. */
-    synchronized Optional<String> objection(Optional<Membership> membership) {
+    synchronized Optional<String> objection(Optional<ReportedMembers> membership) {
         return membership.isPresent()
                 ? cluster.objection(membership.get())
                 : Optional.of("it has not yet confirmed its membership and its data with a leader");
@@ -81,7 +81,8 @@ final class Router {
      *
      * @param reconnect whether {@code pgraft_pooler_reconnect()} was called
      */
-    synchronized Report see(ServerProbe from, ServerView view, Optional<Membership> membership, boolean reconnect) {
+    synchronized Report see(
+            ServerProbe from, ServerView view, Optional<ReportedMembers> membership, boolean reconnect) {
         final Address server = from.server();
         if (reconnect) {
             // A standby that has not replayed the migration would prepare the old statements again.

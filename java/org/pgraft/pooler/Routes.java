@@ -63,7 +63,7 @@ final class Routes {
     }
 
     /** @param membership empty if the server has not answered, or does not know it yet */
-    void see(Address server, ServerView answer, Optional<Membership> membership, long now) {
+    void see(Address server, ServerView answer, Optional<ReportedMembers> membership, long now) {
         if (!views.containsKey(server)) {
             return;
         }
@@ -102,7 +102,7 @@ final class Routes {
     }
 
     /** A standby can have an outdated list. Without a primary, that list may be the only way to find the next one. */
-    private void learn(Address server, Membership membership) {
+    private void learn(Address server, ReportedMembers membership) {
         if (primary().isEmpty()) {
             cluster.addMembers(membership);
         } else if (primary().get().equals(server)) {

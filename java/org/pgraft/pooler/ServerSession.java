@@ -153,7 +153,7 @@ final class ServerSession {
                 poll.setObject(5, report.paused(), Types.BOOLEAN);
                 poll.setObject(6, report.waitingClients(), Types.INTEGER);
                 final ServerView view;
-                final Optional<Membership> membership;
+                final Optional<ReportedMembers> membership;
                 final boolean reconnect;
                 try (ResultSet answer = ask(connection, poll)) {
                     answer.next();
@@ -197,16 +197,16 @@ final class ServerSession {
         }
     }
 
-    private static Optional<Membership> membership(ResultSet answer) throws SQLException {
+    private static Optional<ReportedMembers> membership(ResultSet answer) throws SQLException {
         final String cluster = answer.getString("cluster_id");
         return cluster == null
                 ? Optional.empty()
-                : Optional.of(new Membership(
+                : Optional.of(new ReportedMembers(
                         cluster,
                         answer.getLong("generation"),
                         answer.getInt("node_id"),
                         answer.getString("site"),
-                        Membership.parse(answer.getString("members")),
-                        Membership.parseRemoved(answer.getString("members"))));
+                        ReportedMembers.parse(answer.getString("members")),
+                        ReportedMembers.parseRemoved(answer.getString("members"))));
     }
 }

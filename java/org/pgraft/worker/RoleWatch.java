@@ -2,8 +2,8 @@ package org.pgraft.worker;
 
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.service.RoleCall;
-import org.pgraft.database.service.RoleCommand;
+import org.pgraft.database.failover.RoleCall;
+import org.pgraft.database.failover.RoleCommand;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.worker.shmem.FailoverPage;
 import org.slf4j.Logger;

@@ -60,17 +60,17 @@ final class ArchitectureTest {
             "database.rules",
             "database.orders",
             "database.sites",
-            "database.recovery",
-            "database.server",
+            "database.lostmajority",
+            "database.localserver",
             "database.status",
             "database.datadir",
             "database.connections",
             "database.config",
             "database.cutover.work",
-            "database.cutover.upgrade",
-            "database.cutover.restore",
+            "database.upgrade",
+            "database.restore",
             "database.cutover",
-            "database.service",
+            "database.failover",
             "worker.repair",
             "worker.engine",
             "worker.shmem",
@@ -102,6 +102,8 @@ final class ArchitectureTest {
             "failover/restart",
             "failover/wal",
             "failover",
+            "query",
+            "probe",
             "worker",
             "sql");
 
@@ -258,6 +260,16 @@ final class ArchitectureTest {
         }
         assertEquals(
                 PACKAGES.stream().sorted().toList(), found.stream().sorted().toList());
+    }
+
+    @Test
+    void when_there_is_a_class_then_no_other_has_its_name() throws IOException {
+        Set<Path> names = new TreeSet<>();
+        for (String name : PACKAGES) {
+            for (Path file : files(Path.of("java/org/pgraft", name.split("\\.")))) {
+                assertTrue(file.endsWith("package-info.java") || names.add(file.getFileName()), file::toString);
+            }
+        }
     }
 
     private static List<String> upward(Path root, List<String> order, Pattern use) throws IOException {

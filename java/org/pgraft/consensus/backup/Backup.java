@@ -3,7 +3,7 @@ package org.pgraft.consensus.backup;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
-import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.NamedRow;
 
 /**
  * A backup that was written or verified.
@@ -18,7 +18,7 @@ public record Backup(BackupFacts facts, long bytes, String digest) {
 
     /** The response to a request for this backup: the row of {@code pgraft_kv_backup()}. */
     public ByteBuffer response() {
-        return Row.response(List.of(new Row()
+        return NamedRow.response(List.of(new NamedRow()
                 .value("cluster_id", facts.clusterId())
                 .value("node_id", facts.node())
                 .count("term", facts.position().term())

@@ -17,9 +17,9 @@ import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.node.proto.PeerProtos.CredentialsInUseProto;
 import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.shared.credentials.SharedCredentials;
 
@@ -56,31 +56,31 @@ public record CredentialExchange(
                         self,
                         ByteBuffer.wrap(own.get().encode()))
                 .encode();
-        final List<CompletableFuture<Row>> rows = new ArrayList<>();
+        final List<CompletableFuture<NamedRow>> rows = new ArrayList<>();
         raft.members()
                 .forEach((node, address) -> rows.add((node == self
                                 ? CompletableFuture.completedFuture(state().encode())
                                 : clients.callWhenReachable(address, request, CALL_NANOS))
                         .handle((bytes, failure) -> row(bytes, failure).text("member", names.apply(node)))));
         return CompletableFuture.allOf(rows.toArray(CompletableFuture<?>[]::new))
-                .thenApply(done ->
-                        Row.response(rows.stream().map(CompletableFuture::join).toList()));
+                .thenApply(done -> NamedRow.response(
+                        rows.stream().map(CompletableFuture::join).toList()));
     }
 
-    private static Row row(byte[] bytes, Throwable failure) {
+    private static NamedRow row(byte[] bytes, Throwable failure) {
         if (failure != null) {
-            return new Row().text("error", ConnectionFailure.of(failure).reason());
+            return new NamedRow().text("error", ConnectionFailure.of(failure).reason());
         }
         try {
             final Answer answer = Answer.decode(bytes);
             if (answer.verdict() != Verdict.ANSWERED) {
-                return new Row().text("error", answer.refusal().getReason());
+                return new NamedRow().text("error", answer.refusal().getReason());
             }
             final CredentialsInUseProto state =
                     Messages.decode(answer.body(), CredentialsInUseProto.parser(), "state of the credentials");
-            return new Row().text("fingerprint", state.getFingerprint()).text("error", state.getError());
+            return new NamedRow().text("fingerprint", state.getFingerprint()).text("error", state.getError());
         } catch (PeerMessage.MalformedException | PgraftException e) {
-            return new Row().text("error", e.getMessage());
+            return new NamedRow().text("error", e.getMessage());
         }
     }
 

@@ -13,11 +13,11 @@ import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.ratis.storage.ClosedLog;
 import org.pgraft.node.protocol.Batch;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.protocol.WireWriter;
 import org.pgraft.store.Store;
@@ -119,9 +119,9 @@ final class RatisLog implements LogReader {
     }
 
     /** The row of {@code pgraft_log_list()}. */
-    private static Row row(LogEntryProto entry, long committed, long applied) {
+    private static NamedRow row(LogEntryProto entry, long committed, long applied) {
         final Description description = describe(entry);
-        return new Row()
+        return new NamedRow()
                 .value("index", entry.getIndex())
                 .value("term", entry.getTerm())
                 .value("kind", description.kind())

@@ -18,9 +18,9 @@ import org.pgraft.database.config.ConfigMembers.Member;
 import org.pgraft.node.proto.ConfigProtos.ConfigQuestionProto;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
 
@@ -60,7 +60,7 @@ final class ConfigChange {
     }
 
     /** Returns the rows that {@link ConfigRequest.Change} describes. */
-    List<Row> run(ConfigRequest.Change request, long deadlineNanos) throws PgraftException, InterruptedException {
+    List<NamedRow> run(ConfigRequest.Change request, long deadlineNanos) throws PgraftException, InterruptedException {
         while (true) {
             final Configuration current = store.latest(deadlineNanos);
             final Configuration next = current.with(request, System.currentTimeMillis());
@@ -72,14 +72,14 @@ final class ConfigChange {
                     continue;
                 }
             }
-            final List<Row> rows = new ArrayList<>(List.of(new Row().value("version", next.version())));
+            final List<NamedRow> rows = new ArrayList<>(List.of(new NamedRow().value("version", next.version())));
             request.settings().keySet().stream()
                     .filter(name -> !changed.contains(name) && !next.values().containsKey(name))
-                    .forEach(name -> rows.add(new Row()
+                    .forEach(name -> rows.add(new NamedRow()
                             .value("notice", "the cluster has no value for \"" + name + "\"")
                             .value("hint", "The view pgraft.config shows its settings.")));
             await(next, changed.isEmpty() ? request.settings().keySet() : changed);
-            messages.forEach((message, names) -> rows.add(new Row()
+            messages.forEach((message, names) -> rows.add(new NamedRow()
                     .value(message.level(), message.text() + " on " + String.join(", ", names))
                     .value("hint", message.hint())));
             return rows;
@@ -100,7 +100,8 @@ final class ConfigChange {
                                 "Nothing was changed.",
                                 "Correct the change. If only this server cannot use it, correct or stop the server.");
                     }
-                    Row.decodeAll(response).forEach(row -> warn(member.name(), row.get("warning"), row.get("hint")));
+                    NamedRow.decodeAll(response)
+                            .forEach(row -> warn(member.name(), row.get("warning"), row.get("hint")));
                     return true;
                 });
         for (Member member : missing) {

@@ -13,14 +13,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.server.PostgresServer;
-import org.pgraft.database.server.ServerMaintenance;
 import org.pgraft.node.proto.ConfigProtos.ConfigQuestionProto;
 import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
@@ -274,7 +274,7 @@ public final class ConfigKeeper implements ServerConfig, AutoCloseable {
                 // After a slow trial, the questions that have piled up must not cause further ones.
                 return clock.nanos() - askedNanos > TIMEOUT_NANOS
                         ? Responses.error(Errors.timedOut("the configuration files"))
-                        : Row.response(rows(question));
+                        : NamedRow.response(rows(question));
             } catch (ConfigException | IOException e) {
                 return Responses.error(Errors.badArgument(describe(e), ""));
             } catch (PgraftException e) {
@@ -286,7 +286,7 @@ public final class ConfigKeeper implements ServerConfig, AutoCloseable {
         });
     }
 
-    private List<Row> rows(ConfigQuestionProto question)
+    private List<NamedRow> rows(ConfigQuestionProto question)
             throws ConfigException, IOException, InterruptedException, PgraftException {
         final Installer installer = new Installer(settings);
         if (question.getKind() == ConfigQuestionProto.Kind.CHECK) {

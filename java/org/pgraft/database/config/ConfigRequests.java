@@ -11,9 +11,9 @@ import org.pgraft.database.config.ConfigMembers.Member;
 import org.pgraft.node.proto.ConfigProtos.ConfigQuestionProto;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Errors;
@@ -33,7 +33,7 @@ public record ConfigRequests(boolean enabled, ConfigStore store, ConfigMembers m
     public CompletableFuture<ByteBuffer> submit(ConfigRequest request, long deadlineNanos) {
         return EngineThreads.respond(EngineThreads.blocking("pgraft-config-request"), () -> {
             try {
-                return Row.response(rows(request, deadlineNanos));
+                return NamedRow.response(rows(request, deadlineNanos));
             } catch (PgraftException e) {
                 return Responses.error(e.failure());
             } catch (InterruptedException e) {
@@ -43,7 +43,8 @@ public record ConfigRequests(boolean enabled, ConfigStore store, ConfigMembers m
         });
     }
 
-    private List<Row> rows(ConfigRequest request, long deadlineNanos) throws PgraftException, InterruptedException {
+    private List<NamedRow> rows(ConfigRequest request, long deadlineNanos)
+            throws PgraftException, InterruptedException {
         final LongSupplier left = () -> deadlineNanos - clock.nanos();
         if (request instanceof ConfigRequest.Change change) {
             if (!enabled) {

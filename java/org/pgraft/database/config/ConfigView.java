@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Stream;
-import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.NamedRow;
 
 /**
  * The rows of {@code pgraft_config()}. Immutable.
@@ -15,7 +15,7 @@ import org.pgraft.node.protocol.Row;
  * @param silent why the other members have not answered
  */
 record ConfigView(Map<String, String> wanted, Map<String, MemberSettings> members, Map<String, String> silent) {
-    List<Row> rows() {
+    List<NamedRow> rows() {
         final Set<String> names = new TreeSet<>(wanted.keySet());
         members.values()
                 .forEach(member -> member.settings().forEach((name, setting) -> {
@@ -53,8 +53,8 @@ record ConfigView(Map<String, String> wanted, Map<String, MemberSettings> member
                 > 1;
     }
 
-    private Row row(String name, String member) {
-        final Row row = new Row()
+    private NamedRow row(String name, String member) {
+        final NamedRow row = new NamedRow()
                 .value("name", name)
                 .value("cluster_value", wanted.get(name))
                 .value("member", member);

@@ -13,9 +13,9 @@ import org.pgraft.node.proto.ConfigProtos.ConfigurationProto;
 import org.pgraft.node.proto.ConfigProtos.SettingProto;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Messages;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.store.VersionedRecord;
 
@@ -161,8 +161,8 @@ record Configuration(long version, Map<String, String> values, List<ConfigChange
     }
 
     /** The rows of {@code pgraft_config_history()}. */
-    List<Row> historyRows() {
-        final List<Row> rows = new ArrayList<>();
+    List<NamedRow> historyRows() {
+        final List<NamedRow> rows = new ArrayList<>();
         Map<String, String> after = values;
         for (int i = history.size() - 1; i >= 0; i--) {
             final ConfigChangeProto change = history.get(i);
@@ -171,7 +171,7 @@ record Configuration(long version, Map<String, String> values, List<ConfigChange
             for (String name : differences(before, after)) {
                 rows.add(
                         place++,
-                        new Row()
+                        new NamedRow()
                                 .value("version", change.getVersion())
                                 .time("changed_at", change.getAtMillis())
                                 .text("role", change.getRole())

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.node.tls.Credentials;
@@ -84,7 +84,7 @@ final class Installer {
      *
      * @throws ConfigException if this server would not work with it
      */
-    List<Row> check(Map<String, String> stored, Map<String, String> all)
+    List<NamedRow> check(Map<String, String> stored, Map<String, String> all)
             throws ConfigException, IOException, InterruptedException {
         final Map<String, String> values = own(all);
         refuse(values.keySet().stream()
@@ -92,7 +92,7 @@ final class Installer {
                 .findFirst()
                 .map(name -> "\"" + name + "\" cannot be set for the whole cluster"));
         final List<String> changed = Configuration.differences(own(stored), values);
-        final List<Row> messages = new ArrayList<>();
+        final List<NamedRow> messages = new ArrayList<>();
         if (changed.contains(SharedSettings.HBA)) {
             messages.addAll(checkAccess(values.getOrDefault(SharedSettings.HBA, "")));
         }
@@ -158,10 +158,10 @@ final class Installer {
         }
     }
 
-    private List<Row> checkAccess(String shared) throws ConfigException, IOException {
+    private List<NamedRow> checkAccess(String shared) throws ConfigException, IOException {
         final List<String> file = ManagedFiles.text(files.hba());
         refuse(files.rules().dependence(file, shared));
-        final List<Row> messages = new ArrayList<>();
+        final List<NamedRow> messages = new ArrayList<>();
         final String lines = files.rules().preceding(file, shared).stream()
                 .map(String::valueOf)
                 .collect(Collectors.joining(", "));
@@ -179,8 +179,8 @@ final class Installer {
         return messages;
     }
 
-    private static Row warning(String text, String hint) {
-        return new Row().value("warning", text).value("hint", hint);
+    private static NamedRow warning(String text, String hint) {
+        return new NamedRow().value("warning", text).value("hint", hint);
     }
 
     private static void refuse(Optional<String> reason) throws ConfigException {

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.pgraft.database.server.PostgresServer;
+import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.ImageCertificate;

@@ -5,9 +5,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 
 /**
  * What a member answers about its server. Immutable.
@@ -16,10 +16,10 @@ import org.pgraft.node.protocol.Row;
  * @param error why it cannot use that version; empty if it does
  */
 record MemberSettings(long version, String error, boolean witness, Map<String, ServerSetting> settings) {
-    List<Row> rows() {
-        final List<Row> rows = new ArrayList<>(List.of(
-                new Row().value("version", version).value("error", error).value("witness", witness)));
-        settings.forEach((name, setting) -> rows.add(new Row()
+    List<NamedRow> rows() {
+        final List<NamedRow> rows = new ArrayList<>(List.of(
+                new NamedRow().value("version", version).value("error", error).value("witness", witness)));
+        settings.forEach((name, setting) -> rows.add(new NamedRow()
                 .value("name", name)
                 .text("value", setting.value())
                 .value("source", setting.source())
@@ -29,7 +29,7 @@ record MemberSettings(long version, String error, boolean witness, Map<String, S
     }
 
     static MemberSettings of(ByteBuffer response) throws PgraftException {
-        final List<Map<String, String>> rows = Row.decodeAll(Responses.require(response));
+        final List<Map<String, String>> rows = NamedRow.decodeAll(Responses.require(response));
         if (rows.isEmpty() || !rows.get(0).getOrDefault("version", "").matches("-?\\d{1,18}")) {
             throw PgraftException.malformed("settings of a member");
         }

@@ -12,9 +12,9 @@ import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Kind;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.Cutover.Roles;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
@@ -280,12 +280,13 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     private Cutover prepared(Cutover cutover) {
         final Cutover checked = cutover.pauseMillis() <= pauseMillisMax()
                 ? cutover
-                : cutover.with(List.of(new Finding(
+                : cutover.with(List.of(new CutoverFinding(
                         own.node(),
-                        Finding.Level.ERROR,
+                        CutoverFinding.Level.ERROR,
                         "the pause would be longer than " + pauseMillisMax() / 1000 + " s",
                         "Allow more with --max-pause. Clients of the pooler get an error after two minutes.")));
-        return checked.in(checked.findings().stream().anyMatch(Finding::isError) ? Phase.FAILED : Phase.PREPARED);
+        return checked.in(
+                checked.findings().stream().anyMatch(CutoverFinding::isError) ? Phase.FAILED : Phase.PREPARED);
     }
 
     private long pauseMillisMax() {
@@ -305,7 +306,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
                     .findAny()
                     .flatMap(node -> record(cutover.without(node)));
         }
-        final Optional<Finding> failure = failure();
+        final Optional<CutoverFinding> failure = failure();
         if (failure.isPresent()) {
             return Optional.of(
                     abandon(state, cutover.with(List.of(failure.get())).in(Phase.FAILED)));
@@ -328,7 +329,7 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
     }
 
     /** Why the cutover must be abandoned. */
-    private Optional<Finding> failure() {
+    private Optional<CutoverFinding> failure() {
         final Cutover cutover = cutover();
         final Phase phase = cutover.phase();
         final Roles roles = cutover.roles();
@@ -379,8 +380,8 @@ public record CutoverDecision(Rules rules, FailoverState state, Set<Integer> mem
         };
     }
 
-    private static Optional<Finding> error(int node, String message) {
-        return Optional.of(new Finding(node, Finding.Level.ERROR, message, ""));
+    private static Optional<CutoverFinding> error(int node, String message) {
+        return Optional.of(new CutoverFinding(node, CutoverFinding.Level.ERROR, message, ""));
     }
 
     private Optional<FailoverState> record(Cutover next) {

@@ -17,8 +17,8 @@ import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Kind;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.Cutover.Roles;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.ReplayLag;
@@ -88,14 +88,14 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
     }
 
     /** Warns of a server that will or can become the primary. It is not refused, because older data can need less. */
-    private List<Finding> lacking(int node) {
+    private List<CutoverFinding> lacking(int node) {
         final ServerReport server = cluster.reports().get(node);
         if (server == null || essential(server).isEmpty()) {
             return List.of();
         }
-        return List.of(new Finding(
+        return List.of(new CutoverFinding(
                 node,
-                Finding.Level.WARNING,
+                CutoverFinding.Level.WARNING,
                 "lacks " + String.join(" and ", essential(server)) + ", which the databases need",
                 "Correct this before it becomes the primary; see pgraft doctor."));
     }
@@ -127,14 +127,14 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
         if (!options.containsKey("copy_sites")) {
             requireCurrentSites();
         }
-        final List<Finding> absent = cluster.members().stream()
+        final List<CutoverFinding> absent = cluster.members().stream()
                 .filter(node -> !responding.contains(node))
-                .map(node -> new Finding(
+                .map(node -> new CutoverFinding(
                         node,
-                        Finding.Level.WARNING,
+                        CutoverFinding.Level.WARNING,
                         "does not respond, and was not checked",
                         "Install the new release there before you start it. It then copies the primary.",
-                        Finding.Code.ABSENT))
+                        CutoverFinding.Code.ABSENT))
                 .toList();
         final Cutover cutover =
                 prepare(Kind.UPGRADE, options, roles(source, kept), responding).with(absent);
@@ -236,20 +236,23 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
     }
 
     /** Without a primary, the last WAL is not archived, so members can have commits that the archive lacks. */
-    private List<Finding> otherCopies() {
+    private List<CutoverFinding> otherCopies() {
         if (hasPrimary()) {
             return List.of();
         }
-        final Stream<Finding> silent = cluster.members().stream()
+        final Stream<CutoverFinding> silent = cluster.members().stream()
                 .filter(node -> !cluster.reports().containsKey(node))
                 .sorted()
-                .map(node -> new Finding(
-                        node, Finding.Level.WARNING, "does not respond, and may have WAL that the archive lacks", ""));
-        final Stream<Finding> best = new LeastLoss(rules, state, cluster, names)
+                .map(node -> new CutoverFinding(
+                        node,
+                        CutoverFinding.Level.WARNING,
+                        "does not respond, and may have WAL that the archive lacks",
+                        ""));
+        final Stream<CutoverFinding> best = new LeastLoss(rules, state, cluster, names)
                 .mostAdvanced().stream()
-                        .map(server -> new Finding(
+                        .map(server -> new CutoverFinding(
                                 server.node(),
-                                Finding.Level.WARNING,
+                                CutoverFinding.Level.WARNING,
                                 "has the WAL up to "
                                         + WalEnd.lsn(server.knownEnd().position()) + " on timeline "
                                         + server.end().epoch(),

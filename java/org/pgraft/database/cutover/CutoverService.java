@@ -9,15 +9,15 @@ import java.util.function.Consumer;
 import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
-import org.pgraft.database.cutover.upgrade.Aftercare;
 import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.upgrade.Aftercare;
 
 /**
  * Takes the steps of this server in a cutover, as {@link CutoverDecision} decides them.
@@ -68,7 +68,7 @@ public final class CutoverService {
     private boolean standbyKept;
 
     /** Why the server could not get its new files, or cannot read them. */
-    private Optional<Finding> failure = Optional.empty();
+    private Optional<CutoverFinding> failure = Optional.empty();
 
     /**
      * @param cancelRebuild ends a copy of the primary, and returns true when none can replace the files any more
@@ -126,8 +126,9 @@ public final class CutoverService {
         busy = cutover.phase().compareTo(Cutover.Phase.DONE) < 0;
         if (!task.isRepeated() || result.isPresent()) {
             failure = result.filter(any -> task.isRepeated())
-                    .flatMap(found ->
-                            found.findings().stream().filter(Finding::isError).findFirst());
+                    .flatMap(found -> found.findings().stream()
+                            .filter(CutoverFinding::isError)
+                            .findFirst());
         }
         final boolean planned = task.switches()
                 && result.isPresent()
@@ -175,7 +176,7 @@ public final class CutoverService {
     /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
     public Condition explain(Condition condition) {
         return failure.map(found -> new Condition(
-                        found.code() == Finding.Code.UNVERIFIED ? condition.state() : ServerState.FAILED,
+                        found.code() == CutoverFinding.Code.UNVERIFIED ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
                 .orElseGet(() -> work.explain(condition, standbyKept));
     }

@@ -6,16 +6,16 @@ import java.util.Locale;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
-import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.NamedRow;
 
 /** The rows of {@code pgraft_cutover()} and {@code pgraft_cutover_findings()}. Stateless. */
 public final class CutoverView {
     private CutoverView() {}
 
     /** Returns the last cutover, followed by its findings. */
-    public static List<Row> rows(FailoverState state, IntFunction<String> names) {
+    public static List<NamedRow> rows(FailoverState state, IntFunction<String> names) {
         final Cutover cutover = state.orders().cutover();
         if (cutover.id() == 0) {
             return List.of();
@@ -23,8 +23,8 @@ public final class CutoverView {
         final int kept = cutover.phase().isOpen() && cutover.kind() == Cutover.Kind.UPGRADE
                 ? cutover.roles().kept()
                 : state.origin().kept();
-        final List<Row> rows = new ArrayList<>();
-        rows.add(new Row()
+        final List<NamedRow> rows = new ArrayList<>();
+        rows.add(new NamedRow()
                 .value("id", cutover.id())
                 .value("kind", cutover.kind().word())
                 .value("phase", cutover.phase().word())
@@ -35,8 +35,8 @@ public final class CutoverView {
                         "waiting_for",
                         cutover.pending().stream().sorted().map(names::apply).collect(Collectors.joining(", ")))
                 .value("expected_pause", cutover.pauseMillis() == 0 ? null : cutover.pauseMillis() + " ms"));
-        for (Finding finding : cutover.findings()) {
-            rows.add(new Row()
+        for (CutoverFinding finding : cutover.findings()) {
+            rows.add(new NamedRow()
                     .value("member", names.apply(finding.node()))
                     .value("level", finding.level().name().toLowerCase(Locale.ROOT))
                     .value("message", finding.message())

@@ -9,23 +9,23 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.pgraft.database.condition.Condition;
-import org.pgraft.database.cutover.restore.BackupWatch;
-import org.pgraft.database.cutover.restore.Restore;
-import org.pgraft.database.cutover.upgrade.Aftercare;
-import org.pgraft.database.cutover.upgrade.CatalogSource;
-import org.pgraft.database.cutover.upgrade.DebianStart;
-import org.pgraft.database.cutover.upgrade.Rollback;
-import org.pgraft.database.cutover.upgrade.Upgrade;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.Procedure;
 import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.cutover.work.TableSample;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.SpaceWatch;
+import org.pgraft.database.restore.BackupWatch;
+import org.pgraft.database.restore.Restore;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.upgrade.Aftercare;
+import org.pgraft.database.upgrade.CatalogSource;
+import org.pgraft.database.upgrade.DebianStart;
+import org.pgraft.database.upgrade.Rollback;
+import org.pgraft.database.upgrade.Upgrade;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.settings.Settings;
 import org.slf4j.Logger;
@@ -103,7 +103,7 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
                 name,
                 TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begun));
         job.result().findings().stream()
-                .filter(Finding::isError)
+                .filter(CutoverFinding::isError)
                 .forEach(error -> LOG.warn("task \"{}\" of the cutover has failed: {}", name, error.message()));
         return job.result();
     }

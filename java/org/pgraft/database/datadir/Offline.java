@@ -6,13 +6,13 @@ import java.nio.ByteOrder;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Set;
-import org.pgraft.database.datadir.Plan.Action;
-import org.pgraft.database.datadir.Plan.Step;
+import org.pgraft.database.datadir.OfflinePlan.Action;
+import org.pgraft.database.datadir.OfflinePlan.Step;
 import org.pgraft.database.datadir.ServerFiles.Kind;
 import org.pgraft.shared.postgres.WalEnd;
 import org.pgraft.shared.version.LaterVersionException;
 
-/** Carries out the {@link Plan} in the data directory of a stopped server. */
+/** Carries out the {@link OfflinePlan} in the data directory of a stopped server. */
 public final class Offline {
     /** The state of a server in {@code pg_control}: shut down in recovery, in recovery. */
     private static final Set<Integer> STANDBY = Set.of(2, 5);
@@ -68,7 +68,7 @@ public final class Offline {
 
     /** Carries out all remaining steps. */
     void run() throws IOException, InterruptedException {
-        Plan plan = Plan.read(files);
+        OfflinePlan plan = OfflinePlan.read(files);
         while (!plan.steps().isEmpty()) {
             plan = next(plan);
             plan.write(files, changes);
@@ -76,7 +76,7 @@ public final class Offline {
     }
 
     /** Carries out the first step, and returns what remains. */
-    private Plan next(Plan plan) throws IOException, InterruptedException {
+    private OfflinePlan next(OfflinePlan plan) throws IOException, InterruptedException {
         final Step step = plan.steps().get(0);
         final String folder = step.folder();
         switch (step.action()) {
@@ -117,15 +117,15 @@ public final class Offline {
                 ByteBuffer.wrap(control).order(ByteOrder.nativeOrder()).getInt(STATE_OFFSET));
     }
 
-    private Plan keepInstead(Plan plan) {
+    private OfflinePlan keepInstead(OfflinePlan plan) {
         final Step first = plan.steps().get(0);
         final String kept = files.unused(Kind.OLD, WalEnd.EMPTY);
-        return new Plan(plan.steps().stream()
+        return new OfflinePlan(plan.steps().stream()
                 .map(step -> step.equals(first) ? new Step(Action.OUT, kept) : step)
                 .toList());
     }
 
-    private Plan rewind(Plan plan) throws IOException, InterruptedException {
+    private OfflinePlan rewind(OfflinePlan plan) throws IOException, InterruptedException {
         final Step step = plan.steps().get(0);
         final Path folder = files.folder(step.folder());
         log("removing the changes that the primary does not have");
@@ -134,7 +134,7 @@ public final class Offline {
         }
         // A killed pg_rewind leaves files that cannot be used. So the recorded plan is to start without data. It
         // applies from now on, although pg_rewind first only reads, because its first change cannot be awaited.
-        final Plan withoutData = Plan.startEmpty(files.unused(Kind.EMPTY, WalEnd.EMPTY));
+        final OfflinePlan withoutData = OfflinePlan.startEmpty(files.unused(Kind.EMPTY, WalEnd.EMPTY));
         withoutData.write(files, changes);
         final Path control = folder.resolve("global/pg_control");
         final byte[] original = Files.readAllBytes(control);
@@ -149,7 +149,7 @@ public final class Offline {
             }
             case CANCELED -> {
                 changes.write(control, original);
-                yield Plan.postponeRewind(step.folder());
+                yield OfflinePlan.postponeRewind(step.folder());
             }
             case INCOMPLETE -> withoutData;
         };

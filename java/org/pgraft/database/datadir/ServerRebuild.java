@@ -25,8 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Rebuilds the data of this server. It prepares everything while the server runs, records a {@link Plan}, and requests
- * a restart. During the restart, the plan is carried out.
+ * Rebuilds the data of this server. It prepares everything while the server runs, records a {@link OfflinePlan}, and
+ * requests a restart. During the restart, the plan is carried out.
  *
  * <p>Threads: one thread at a time calls the methods. A thread of its own runs one task at a time.
  */
@@ -116,14 +116,14 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         rewinds = files.names(Kind.REWOUND).size();
         copies = files.copies();
         copied = files.isCopied();
-        planned = Plan.exists(files);
+        planned = OfflinePlan.exists(files);
     }
 
     /** Before the start: gives up a rewind or a copy whose source is no longer the primary of this cluster. */
     public static void forgetSource(Path data) throws IOException {
         final ServerFiles files = new ServerFiles(data);
-        if (Plan.exists(files)) {
-            Plan.cancel(files);
+        if (OfflinePlan.exists(files)) {
+            OfflinePlan.cancel(files);
         }
         files.forgetCopied();
         files.forgetCopies();
@@ -140,7 +140,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         if (!planned && !isRunning(wanted)) {
             replaceTask(wanted, what, () -> {
                 // The previous task can have ended since the check above. A new copy would delete the planned files.
-                planned = Plan.exists(files);
+                planned = OfflinePlan.exists(files);
                 if (!planned) {
                     progress = progress(as, what);
                     work.run();
@@ -222,7 +222,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
                 () -> {
                     final Optional<String> source = copy.prepareRewind(primary + CONNECTION);
                     if (source.isPresent()) {
-                        plan(Plan.rewind(files.unused(Kind.REWOUND, end), source.get()));
+                        plan(OfflinePlan.rewind(files.unused(Kind.REWOUND, end), source.get()));
                     } else {
                         replaced = Optional.of(end);
                         state = current;
@@ -247,7 +247,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
             files.delete(Kind.NEW);
             deleteUnneeded();
             copy.checkWithoutFiles(primary + CONNECTION);
-            plan(Plan.makeRoom(files.unused(Kind.OLD, end), files.unused(Kind.EMPTY, WalEnd.EMPTY)));
+            plan(OfflinePlan.makeRoom(files.unused(Kind.OLD, end), files.unused(Kind.EMPTY, WalEnd.EMPTY)));
         });
         return planned;
     }
@@ -292,7 +292,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         final String folder = filled.isPresent() ? filled.get() : fromPrimary(primary);
         final Kind kind = replaced.isPresent() ? Kind.OLD : Kind.EMPTY;
         files.countCopy();
-        plan(Plan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
+        plan(OfflinePlan.copy(files.unused(kind, replaced.orElse(WalEnd.EMPTY)), folder));
     }
 
     /** Returns the folder. */
@@ -356,7 +356,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
         }
     }
 
-    private void plan(Plan plan) throws IOException {
+    private void plan(OfflinePlan plan) throws IOException {
         plan.write(files);
         planned = true;
         LOG.info("restarting the server to change its data directory");
@@ -376,7 +376,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     }
 
     private void forget() throws IOException {
-        Plan.cancel(files);
+        OfflinePlan.cancel(files);
         planned = false;
         files.forgetCopied();
         copied = false;
@@ -409,7 +409,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
 
     /** The server works, so an unfinished copy is not needed. */
     private void clean() throws IOException {
-        Plan.cancel(files);
+        OfflinePlan.cancel(files);
         planned = false;
         // First, because the deletion can fail or take minutes, and the server can be promoted meanwhile.
         files.forgetCopied();

@@ -24,7 +24,7 @@ public record Cutover(
         Phase phase,
         Roles roles,
         Set<Integer> pending,
-        List<Finding> findings,
+        List<CutoverFinding> findings,
         long pauseMillis,
         NewData data) {
 
@@ -156,10 +156,10 @@ public record Cutover(
     }
 
     /** Adds findings. If there are too many, the most severe ones remain. */
-    public Cutover with(List<Finding> more) {
-        final List<Finding> all = Stream.concat(findings.stream(), more.stream())
+    public Cutover with(List<CutoverFinding> more) {
+        final List<CutoverFinding> all = Stream.concat(findings.stream(), more.stream())
                 .distinct()
-                .sorted(Comparator.comparing(Finding::level))
+                .sorted(Comparator.comparing(CutoverFinding::level))
                 .limit(FINDINGS_MAX)
                 .toList();
         return new Cutover(id, kind, options, phase, roles, pending, all, pauseMillis, data);

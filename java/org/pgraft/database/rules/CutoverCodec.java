@@ -29,7 +29,7 @@ final class CutoverCodec {
         new TreeMap<>(cutover.options())
                 .forEach((name, value) ->
                         out.addOptions(OptionProto.newBuilder().setName(name).setValue(value)));
-        for (Finding finding : cutover.findings()) {
+        for (CutoverFinding finding : cutover.findings()) {
             out.addFindings(FindingProto.newBuilder()
                     .setNode(finding.node())
                     .setLevel(FindingProto.Level.valueOf(finding.level().name()))
@@ -56,13 +56,13 @@ final class CutoverCodec {
                 read(in.getData()));
     }
 
-    private static Finding read(FindingProto in) {
-        return new Finding(
+    private static CutoverFinding read(FindingProto in) {
+        return new CutoverFinding(
                 in.getNode(),
-                Finding.Level.valueOf(in.getLevel().name()),
+                CutoverFinding.Level.valueOf(in.getLevel().name()),
                 in.getMessage(),
                 in.getHint(),
-                Finding.Code.valueOf(in.getCode().name()),
+                CutoverFinding.Code.valueOf(in.getCode().name()),
                 in.getSubject());
     }
 

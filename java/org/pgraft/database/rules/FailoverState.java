@@ -111,7 +111,7 @@ public record FailoverState(
         return !site.isEmpty() && !site.equals(activeSite()) && !site.equals(target) && !target.equals(activeSite());
     }
 
-    /** Whether the first primary after a {@link Recovery} is not elected yet. */
+    /** Whether the first primary after a {@link PreviousGeneration} is not elected yet. */
     public boolean isRecovering() {
         return lastEpoch() < orders.recovery().epoch();
     }
@@ -412,7 +412,7 @@ public record FailoverState(
     /**
      * Whether a server has written WAL on a timeline for which it was not elected, because somebody promoted it without
      * pgraft. Its log cannot be compared with others then. Another primary can have a timeline with the same number,
-     * also later. The same can be true for a server that is pending after a {@link Recovery}.
+     * also later. The same can be true for a server that is pending after a {@link PreviousGeneration}.
      */
     boolean hasOwnTimeline(ServerReport server) {
         if (orders.recovery().isPending(server.node())) {

@@ -21,7 +21,7 @@ public record Orders(
         RollingRestart restart,
         Cutover cutover,
         Sites sites,
-        Recovery recovery) {
+        PreviousGeneration recovery) {
     /** Whether another server may be promoted if the primary fails. */
     public enum Mode {
         ACTIVE,
@@ -38,7 +38,15 @@ public record Orders(
 
     /** No requests. */
     public static final Orders NONE = new Orders(
-            Mode.ACTIVE, 0, false, Set.of(), Set.of(), RollingRestart.NONE, Cutover.NONE, Sites.NONE, Recovery.NONE);
+            Mode.ACTIVE,
+            0,
+            false,
+            Set.of(),
+            Set.of(),
+            RollingRestart.NONE,
+            Cutover.NONE,
+            Sites.NONE,
+            PreviousGeneration.NONE);
 
     public Orders {
         copies = Set.copyOf(copies);
@@ -70,7 +78,7 @@ public record Orders(
         return new Orders(mode, successor, acceptLoss, copies, deletions, restart, cutover, changed, recovery);
     }
 
-    public Orders with(Recovery changed) {
+    public Orders with(PreviousGeneration changed) {
         return new Orders(mode, successor, acceptLoss, copies, deletions, restart, cutover, sites, changed);
     }
 

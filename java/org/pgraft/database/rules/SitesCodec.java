@@ -10,7 +10,10 @@ import org.pgraft.node.proto.FailoverProtos.PendingMemberProto;
 import org.pgraft.node.proto.FailoverProtos.RecoveryProto;
 import org.pgraft.node.proto.FailoverProtos.SitesProto;
 
-/** Converts {@link Sites} and {@link Recovery} to and from their messages in {@code failover.proto}. Stateless. */
+/**
+ * Converts {@link Sites} and {@link PreviousGeneration} to and from their messages in {@code failover.proto}.
+ * Stateless.
+ */
 final class SitesCodec {
     private SitesCodec() {}
 
@@ -37,7 +40,7 @@ final class SitesCodec {
         return new Sites(names, readOnly, in.getTarget(), in.getWaived());
     }
 
-    static RecoveryProto.Builder write(Recovery recovery) {
+    static RecoveryProto.Builder write(PreviousGeneration recovery) {
         final RecoveryProto.Builder out =
                 RecoveryProto.newBuilder().setPrevious(recovery.previous()).setEpoch(recovery.epoch());
         new TreeMap<>(recovery.pending())
@@ -46,9 +49,9 @@ final class SitesCodec {
         return out;
     }
 
-    static Recovery read(RecoveryProto in) {
+    static PreviousGeneration read(RecoveryProto in) {
         final Map<Integer, Long> pending = new HashMap<>();
         in.getPendingList().forEach(member -> pending.put(member.getNode(), member.getFirstUntrusted()));
-        return new Recovery(in.getPrevious(), in.getEpoch(), pending);
+        return new PreviousGeneration(in.getPrevious(), in.getEpoch(), pending);
     }
 }

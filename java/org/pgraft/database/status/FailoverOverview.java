@@ -9,7 +9,7 @@ import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Promotion;
-import org.pgraft.node.protocol.Row;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -55,8 +55,8 @@ public record FailoverOverview(Optional<Now> now, Obstacle unknown, List<Electio
         private static final double MILLIS = 1e3;
 
         /** The row of {@code pgraft.failover_history}. The timeline has the number of the epoch. */
-        public Row row() {
-            return new Row()
+        public NamedRow row() {
+            return new NamedRow()
                     .value("epoch", promotion.epoch())
                     .time("happened_at", promotion.atMillis())
                     .text("old_primary", previous)

@@ -2,11 +2,11 @@ package org.pgraft.database.status;
 
 import java.util.Optional;
 import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.server.PostgresServer;
 import org.pgraft.node.settings.FailoverSettings;
 
 /**

@@ -22,9 +22,9 @@ import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.shared.os.HostPort;
 
@@ -278,8 +278,8 @@ public record ServerStatus(
     }
 
     /** The row of {@code pgraft_failover_status()}. SQL omits "node_id" and "address"; C code uses them. */
-    public Row row() {
-        final Row row = new Row();
+    public NamedRow row() {
+        final NamedRow row = new NamedRow();
         for (String line : columns.split("\n", -1)) {
             final int sign = line.indexOf('=');
             if (sign > 0) {
@@ -306,7 +306,7 @@ public record ServerStatus(
     /** Decodes the leader's response with the {@link #row} of each server. Empty if it contains no such list. */
     public static Optional<List<Map<String, String>>> decodeAll(ByteBuffer response) {
         try {
-            return Responses.isOk(response) ? Optional.of(Row.decodeAll(response)) : Optional.empty();
+            return Responses.isOk(response) ? Optional.of(NamedRow.decodeAll(response)) : Optional.empty();
         } catch (PgraftException e) {
             // A leader of another version can use another format.
             return Optional.empty();

@@ -1,7 +1,7 @@
 package org.pgraft.database.status;
 
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.server.SlotName;
+import org.pgraft.database.localserver.SlotName;
 
 /** Describes a replication slot that holds back VACUUM; see {@code native/failover/wal/unused_slots.c}. */
 public final class UnusedSlot {

@@ -15,8 +15,8 @@ public sealed interface AdminRequest extends Request {
     record Restore(String path) implements AdminRequest {}
 
     /**
-     * Lists the survivors of a lost majority, or continues with one of them. Body: name. Response: a {@link Row} for
-     * each member.
+     * Lists the survivors of a lost majority, or continues with one of them. Body: name. Response: a {@link NamedRow}
+     * for each member.
      *
      * @param founder the name of the member that continues; empty to change nothing
      */
@@ -101,7 +101,7 @@ public sealed interface AdminRequest extends Request {
 
     /**
      * Reads entries of this node's log. Body: first index (8, 0 for the oldest entry), limit (4). Response:
-     * {@link Row}s.
+     * {@link NamedRow}s.
      */
     record LogList(long from, int limit) implements AdminRequest {}
 
@@ -130,7 +130,7 @@ public sealed interface AdminRequest extends Request {
         LOG_TAIL
     }
 
-    /** Writes a backup to a file on the server. Body: source (1), path. Response: a {@link Row}. */
+    /** Writes a backup to a file on the server. Body: source (1), path. Response: a {@link NamedRow}. */
     record Backup(BackupSource source, String path) implements AdminRequest {
         static Backup read(WireReader in) throws PgraftException {
             final int source = in.u8();
@@ -142,6 +142,6 @@ public sealed interface AdminRequest extends Request {
         }
     }
 
-    /** Reads and verifies a backup. Body: path. Response: a {@link Row}. */
+    /** Reads and verifies a backup. Body: path. Response: a {@link NamedRow}. */
     record BackupVerify(String path) implements AdminRequest {}
 }

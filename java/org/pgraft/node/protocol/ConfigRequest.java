@@ -10,7 +10,7 @@ public sealed interface ConfigRequest extends Request {
 
     /**
      * Checks and stores a change. Body: role, base (8), expected version (8), number of settings (2), and for each its
-     * name, whether it has a value (1), and the value. Response: a {@link Row} with the version, then rows with
+     * name, whether it has a value (1), and the value. Response: a {@link NamedRow} with the version, then rows with
      * messages.
      *
      * @param base the version whose values are changed; negative for the current one
@@ -36,9 +36,9 @@ public sealed interface ConfigRequest extends Request {
         }
     }
 
-    /** Lists the settings of the members. Response: {@link Row}s. */
+    /** Lists the settings of the members. Response: {@link NamedRow}s. */
     record Status() implements ConfigRequest {}
 
-    /** Lists the latest changes. Response: {@link Row}s. */
+    /** Lists the latest changes. Response: {@link NamedRow}s. */
     record History() implements ConfigRequest {}
 }

@@ -70,12 +70,12 @@ public sealed interface FailoverRequest extends Request {
         }
     }
 
-    /** Describes the last cutover. Response: a {@link Row} for it, then one for each finding. */
+    /** Describes the last cutover. Response: a {@link NamedRow} for it, then one for each finding. */
     record CutoverStatus() implements FailoverRequest {}
 
     /**
-     * Records an order for a cutover. Body: action, number of options (2), options. Response: a {@link Row} with its
-     * id.
+     * Records an order for a cutover. Body: action, number of options (2), options. Response: a {@link NamedRow} with
+     * its id.
      *
      * @param options texts of the form name=value
      */

@@ -175,7 +175,7 @@ public final class StoreDirectory {
                 return Optional.empty();
             }
             default -> {
-                if (!Machine.of(root).matches(mark.machine())) {
+                if (!BootAndMount.of(root).matches(mark.machine())) {
                     return Optional.of(
                             "it was not closed before the system restarted or the file system was remounted");
                 }
@@ -256,7 +256,7 @@ public final class StoreDirectory {
             bytes = Files.size(data);
             checksum = bytes <= CHECKSUM_BYTES_MAX ? DurableFile.checksum(data) : StoreMark.NO_CHECKSUM;
         }
-        new StoreMark(generation, condition, Machine.of(root), bytes, checksum).write(root);
+        new StoreMark(generation, condition, BootAndMount.of(root), bytes, checksum).write(root);
     }
 
     /** Records how a generation was closed. Thread-safe. */

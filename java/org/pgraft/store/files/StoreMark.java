@@ -19,7 +19,7 @@ import org.pgraft.shared.os.DurableFile;
  * @param bytes size of its data file when it was closed, 0 before
  * @param checksum checksum of its data file when it was closed, {@link #NO_CHECKSUM} if none was computed
  */
-record StoreMark(long generation, Condition condition, Machine machine, long bytes, long checksum) {
+record StoreMark(long generation, Condition condition, BootAndMount machine, long bytes, long checksum) {
     static final long NO_CHECKSUM = -1;
 
     private static final String FILE = "mark";
@@ -46,7 +46,7 @@ record StoreMark(long generation, Condition condition, Machine machine, long byt
             return Optional.of(new StoreMark(
                     Long.parseLong(found.getProperty("generation", "")),
                     Condition.valueOf(found.getProperty("condition", "").toUpperCase(Locale.ROOT)),
-                    new Machine(found.getProperty("boot", ""), found.getProperty("mount", "")),
+                    new BootAndMount(found.getProperty("boot", ""), found.getProperty("mount", "")),
                     Long.parseLong(found.getProperty("bytes", "")),
                     Long.parseLong(found.getProperty("checksum", ""))));
         } catch (IllegalArgumentException e) {

@@ -50,7 +50,7 @@ public final class ConfirmVersionCommand implements Action {
         final String version;
         try (Session session = target.connect()) {
             final Members members = Members.current(session);
-            final Versions versions = Versions.of(members);
+            final MemberVersions versions = MemberVersions.of(members);
             version = versions.common();
             primary = primary(session, members);
             final List<String> changes = version.equals(versions.cluster())

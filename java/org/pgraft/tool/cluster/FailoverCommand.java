@@ -56,7 +56,7 @@ public final class FailoverCommand implements Action {
     }
 
     private String order(Progress progress) throws IOException, InterruptedException {
-        final Member member;
+        final MemberStatus member;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
         } catch (ToolException e) {
@@ -76,7 +76,7 @@ public final class FailoverCommand implements Action {
         return progress.servers().isPrimary(member.name()) ? member.name() : repeat(() -> send(member));
     }
 
-    private String send(Member member) throws IOException, InterruptedException {
+    private String send(MemberStatus member) throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force);
             return member.name();

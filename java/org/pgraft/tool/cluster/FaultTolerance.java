@@ -2,7 +2,7 @@ package org.pgraft.tool.cluster;
 
 import org.pgraft.shared.cluster.Survival;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
@@ -27,7 +27,7 @@ public record FaultTolerance(Boolean survives, String message) {
         return new FaultTolerance(found.survives(), found.warning());
     }
 
-    private static Survival.Member member(Member member) {
+    private static Survival.Member member(MemberStatus member) {
         final Row row = member.row();
         return new Survival.Member(
                 member.name(),

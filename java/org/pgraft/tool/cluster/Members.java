@@ -7,15 +7,15 @@ import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.Restart;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.Restart;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
 /** The members of a cluster with their servers, as the leader last measured them. */
-public record Members(List<Member> all) {
+public record Members(List<MemberStatus> all) {
     static final String NO_LEADER_HINT =
             "A majority of the members must be running and connected. Run pgraft doctor to find the problem.";
 
@@ -50,7 +50,7 @@ public record Members(List<Member> all) {
     private static Members read(Session session, boolean servers) {
         final List<Row> rows = session.rows(QUERY, servers);
         if (!rows.isEmpty()) {
-            return new Members(rows.stream().map(Member::new).toList());
+            return new Members(rows.stream().map(MemberStatus::new).toList());
         }
         final String state = session.text(
                 "SELECT worker_state || coalesce(': ' || nullif(message, ''), '') FROM pgraft_node_status()");
@@ -83,9 +83,9 @@ public record Members(List<Member> all) {
     }
 
     /** With the states of the servers. Fails until the health of all members is known. */
-    public static List<Member> measured(Session session) {
-        final List<Member> members = read(session, true).all();
-        if (members.stream().anyMatch(member -> member.is(Member.Health.UNKNOWN))) {
+    public static List<MemberStatus> measured(Session session) {
+        final List<MemberStatus> members = read(session, true).all();
+        if (members.stream().anyMatch(member -> member.is(MemberStatus.Health.UNKNOWN))) {
             throw ToolException.notAccepted("the primary does not know the members yet", "Repeat the command.");
         }
         return members;
@@ -96,8 +96,8 @@ public record Members(List<Member> all) {
     }
 
     /** The member with this name, or else with this id. */
-    public Optional<Member> find(String name) {
-        final List<Member> named =
+    public Optional<MemberStatus> find(String name) {
+        final List<MemberStatus> named =
                 all.stream().filter(member -> member.name().equals(name)).toList();
         if (named.size() > 1) {
             throw ToolException.usage(
@@ -111,7 +111,7 @@ public record Members(List<Member> all) {
     }
 
     /** Like {@link #find}, for a member that must exist. */
-    public Member named(String name) {
+    public MemberStatus named(String name) {
         return find(name)
                 .orElseThrow(() ->
                         ToolException.usage("there is no member \"" + name + "\"", "The members are " + names() + "."));
@@ -128,39 +128,39 @@ public record Members(List<Member> all) {
     /** The names of the sites, as far as they are known. */
     public List<String> sites() {
         return all.stream()
-                .map(Member::site)
+                .map(MemberStatus::site)
                 .filter(Objects::nonNull)
                 .distinct()
                 .sorted()
                 .toList();
     }
 
-    List<Member> at(String site) {
+    List<MemberStatus> at(String site) {
         return all.stream().filter(member -> site.equals(member.site())).toList();
     }
 
     String names() {
-        return all.stream().map(Member::name).collect(Collectors.joining(", "));
+        return all.stream().map(MemberStatus::name).collect(Collectors.joining(", "));
     }
 
-    List<String> names(Predicate<Member> condition) {
-        return all.stream().filter(condition).map(Member::name).toList();
+    List<String> names(Predicate<MemberStatus> condition) {
+        return all.stream().filter(condition).map(MemberStatus::name).toList();
     }
 
     List<String> withRestart(Restart wanted) {
         return names(member -> member.is(wanted));
     }
 
-    Optional<Member> leader() {
-        return all.stream().filter(Member::leads).findFirst();
+    Optional<MemberStatus> leader() {
+        return all.stream().filter(MemberStatus::leads).findFirst();
     }
 
-    public Optional<Member> primary() {
-        return all.stream().filter(Member::isPrimary).findFirst();
+    public Optional<MemberStatus> primary() {
+        return all.stream().filter(MemberStatus::isPrimary).findFirst();
     }
 
     boolean isPrimary(String name) {
-        return names(Member::isPrimary).contains(name);
+        return names(MemberStatus::isPrimary).contains(name);
     }
 
     /** The value of {@code pgraft.durability}; null without failover. */
@@ -175,7 +175,7 @@ public record Members(List<Member> all) {
     /** The major releases that the servers are known to run, the oldest first. */
     public List<Long> releases() {
         return all.stream()
-                .map(Member::release)
+                .map(MemberStatus::release)
                 .filter(Objects::nonNull)
                 .distinct()
                 .sorted()

@@ -9,7 +9,7 @@ import java.util.function.Supplier;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Session;
 
 /** Waits until the servers of a cluster with failover reach a state, and shows what they do meanwhile. */
@@ -98,7 +98,7 @@ public final class Progress {
     public void awaitStreaming(String name, Duration limit) throws InterruptedException {
         final AtomicReference<Long> firstFailure = new AtomicReference<>();
         if (!await(limit, servers -> {
-            final Member server = servers.named(name);
+            final MemberStatus server = servers.named(name);
             if (server.is(State.FAILED)) {
                 firstFailure.compareAndSet(null, System.nanoTime());
                 if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
@@ -111,6 +111,6 @@ public final class Progress {
             throw ToolException.unknown(
                     name + " does not stream yet", "The copy continues. See its state in pgraft status.");
         }
-        out.say(name + " streams from " + last.primary().map(Member::name).orElse("the primary"));
+        out.say(name + " streams from " + last.primary().map(MemberStatus::name).orElse("the primary"));
     }
 }

@@ -11,14 +11,14 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
-/** {@code pgraft recover}. The engine carries it out; see {@code org.pgraft.database.recovery}. */
+/** {@code pgraft recover}. The engine carries it out; see {@code org.pgraft.database.lostmajority}. */
 @Command(
         header = "Continue with the surviving members after the majority is lost.",
         description = "The command refuses while a majority responds. It shows what can be lost, and asks. The survivor"
@@ -122,7 +122,7 @@ public final class RecoverCommand implements Action {
         progress.ignoreUnreachable();
         if (!progress.await(
                 limit.or(USUAL_LIMIT),
-                servers -> servers.primary().filter(Member::works).isPresent())) {
+                servers -> servers.primary().filter(MemberStatus::works).isPresent())) {
             throw ToolException.unknown(founder + " has not become the primary yet", "Run pgraft status.");
         }
         final String primary = progress.servers().primary().orElseThrow().name();
@@ -134,13 +134,13 @@ public final class RecoverCommand implements Action {
                         .map(servers::named)
                         .allMatch(member -> member.works() || member.is(State.FAILED)));
         progress.await(VOTES_LIMIT, RecoverCommand::haveVotes);
-        final List<Member> others =
+        final List<MemberStatus> others =
                 survivors.stream().map(progress.servers()::named).toList();
         others.stream()
                 .filter(member -> member.is(State.STREAMING))
                 .forEach(member -> out.say(member.name() + " streams from " + primary));
         FaultTolerance.of(progress.servers()).report(out);
-        for (Member member : others) {
+        for (MemberStatus member : others) {
             if (!member.works()) {
                 throw ToolException.failed(
                                 primary + " is the primary, but " + member.name() + " does not follow it",
@@ -151,7 +151,7 @@ public final class RecoverCommand implements Action {
     }
 
     private static boolean haveVotes(Members servers) {
-        final List<Member> ready = servers.all().stream()
+        final List<MemberStatus> ready = servers.all().stream()
                 .filter(member -> member.isAtActiveSite() && member.works())
                 .toList();
         return ready.size() < 3 || ready.stream().allMatch(member -> member.votes() && member.counts());

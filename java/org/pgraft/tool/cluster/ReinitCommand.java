@@ -39,7 +39,7 @@ public final class ReinitCommand implements Action {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final Member member;
+        final MemberStatus member;
         final List<String> losses;
         try (Session session = target.connect()) {
             member = Members.read(session).named(name);
@@ -60,7 +60,7 @@ public final class ReinitCommand implements Action {
     }
 
     /** The server itself keeps files with commits that the primary lacks. It does not keep an earlier state. */
-    private static List<String> losses(Member member, Session session) {
+    private static List<String> losses(MemberStatus member, Session session) {
         return session.rows("""
                     SELECT replay_held FROM pgraft_failover_status()
                      WHERE name = $1 AND replay_held IS NOT FALSE AND coalesce(role, 'standby') = 'standby'

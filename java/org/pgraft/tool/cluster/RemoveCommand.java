@@ -41,12 +41,12 @@ public final class RemoveCommand implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
-            final Optional<Member> member = members.find(Members.resolve(target, name));
+            final Optional<MemberStatus> member = members.find(Members.resolve(target, name));
             final List<String> plan = member.isPresent() ? plan(member.get(), session) : List.of();
             if (!confirmation.approve(out, plan, "Remove " + name + "?")) {
                 return;
             }
-            out.field("removed", member.map(Member::name).orElse(null));
+            out.field("removed", member.map(MemberStatus::name).orElse(null));
             if (member.isPresent()) {
                 remove(member.get().id(), session);
             } else if (name.matches("[1-9]\\d{0,8}")) {
@@ -55,7 +55,7 @@ public final class RemoveCommand implements Action {
             final Optional<Sandbox> sandbox = target.sandbox();
             // Also after an interrupted command, which has already removed the member.
             if (sandbox.isPresent()) {
-                sandbox.get().drop(member.map(Member::name).orElse(name));
+                sandbox.get().drop(member.map(MemberStatus::name).orElse(name));
             }
             final String server = sandbox.isPresent()
                     ? "its server is stopped, and its data stays"
@@ -88,7 +88,7 @@ public final class RemoveCommand implements Action {
     }
 
     /** Empty if there is nothing to ask. */
-    private static List<String> plan(Member member, Session session) {
+    private static List<String> plan(MemberStatus member, Session session) {
         if (!session.is("SELECT current_setting('pgraft.failover') = 'on'")) {
             return List.of();
         }

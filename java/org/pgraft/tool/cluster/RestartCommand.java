@@ -7,8 +7,8 @@ import java.util.Objects;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.Restart;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.Restart;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -78,7 +78,7 @@ public final class RestartCommand implements Action {
     private Members follow(Output out) throws IOException, InterruptedException {
         final Progress progress = Progress.through(target.sessions(), out);
         do {
-            final List<String> left = progress.servers().names(Member::isInRestart);
+            final List<String> left = progress.servers().names(MemberStatus::isInRestart);
             if (!progress.await(limit.or(USUAL_LIMIT), servers -> {
                 withResult(servers, "restarted").forEach(name -> out.progress(name + " has restarted"));
                 for (String name : servers.withRestart(Restart.RESTARTING)) {
@@ -90,13 +90,13 @@ public final class RestartCommand implements Action {
                         .forEach(server -> out.progress(server.name() + ": " + server.detail()));
                 return servers.areKnown()
                         && (left.isEmpty()
-                                || !servers.names(Member::isInRestart).equals(left));
+                                || !servers.names(MemberStatus::isInRestart).equals(left));
             })) {
                 throw ToolException.unknown(
                         "the rolling restart has not finished yet",
                         "It continues. See pgraft status, repeat the command, or run pgraft restart --cancel.");
             }
-        } while (progress.servers().all().stream().anyMatch(Member::isInRestart));
+        } while (progress.servers().all().stream().anyMatch(MemberStatus::isInRestart));
         return progress.servers();
     }
 
@@ -127,7 +127,7 @@ public final class RestartCommand implements Action {
         if (!pending.isEmpty()) {
             throw ToolException.failed(
                     "a restart is still pending on " + String.join(", ", pending),
-                    pending.stream().map(after::named).allMatch(Member::works)
+                    pending.stream().map(after::named).allMatch(MemberStatus::works)
                             ? "See the settings with pgraft config show, and run pgraft restart --pending."
                             : "The other servers have finished. Run pgraft restart --pending when pgraft status shows"
                                     + " that these stream.");
@@ -139,13 +139,13 @@ public final class RestartCommand implements Action {
                         ? "no running server needs a restart"
                         : "the rolling restart has finished"
                                 + after.primary()
-                                        .map(Member::name)
+                                        .map(MemberStatus::name)
                                         .map(name -> "; " + name + " is the primary")
                                         .orElse(""));
-        Versions.of(after).report(out);
+        MemberVersions.of(after).report(out);
         out.field("restarted", withResult(after, "restarted"));
         out.field("unreachable", down);
-        out.field("primary", after.primary().map(Member::name).orElse(null));
+        out.field("primary", after.primary().map(MemberStatus::name).orElse(null));
     }
 
     private static List<String> withResult(Members members, String result) {

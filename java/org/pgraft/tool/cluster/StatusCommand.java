@@ -13,7 +13,7 @@ import java.util.function.UnaryOperator;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.Restart;
+import org.pgraft.tool.cluster.MemberStatus.Restart;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -56,8 +56,8 @@ public final class StatusCommand implements Action {
         cluster.all().stream()
                 .filter(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
-        final List<Member> active =
-                cluster.all().stream().filter(Member::isAtActiveSite).toList();
+        final List<MemberStatus> active =
+                cluster.all().stream().filter(MemberStatus::isAtActiveSite).toList();
         if (cluster.hasFailover() && cluster.areKnown() && active.size() > 2) {
             active.stream()
                     .filter(member -> !member.votes())
@@ -67,7 +67,7 @@ public final class StatusCommand implements Action {
         showRestart(cluster, out);
         cutover.forEach(out::say);
         showReleases(cluster, out);
-        final Versions versions = Versions.of(cluster);
+        final MemberVersions versions = MemberVersions.of(cluster);
         versions.report(out);
         out.field("cluster_version", versions.cluster());
         FaultTolerance.of(cluster).report(out);
@@ -99,7 +99,7 @@ public final class StatusCommand implements Action {
 
     private static void showSites(Members cluster, Output out) {
         for (String site : cluster.sites()) {
-            final List<Member> members = cluster.at(site);
+            final List<MemberStatus> members = cluster.at(site);
             if (members.get(0).isSwitching()) {
                 out.say("site " + site + " is taking over");
             } else if (!members.get(0).isAtActiveSite()) {
@@ -136,7 +136,7 @@ public final class StatusCommand implements Action {
         show.accept(Restart.PENDING, names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 
-    private static Map<String, Object> row(Members cluster, Member member, boolean complete) {
+    private static Map<String, Object> row(Members cluster, MemberStatus member, boolean complete) {
         final Map<String, Object> values = member.row().values();
         final Map<String, Object> row = new LinkedHashMap<>();
         final Consumer<String> copy = column -> row.put(column, values.get(column));

@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -74,9 +74,9 @@ public final class SwitchoverCommand implements Action {
         final String successor;
         try (Session session = target.connect()) {
             final Members members = Members.read(session);
-            final Member wanted = name == null ? null : members.named(Members.resolve(target, name));
+            final MemberStatus wanted = name == null ? null : members.named(Members.resolve(target, name));
             final Members servers = Members.withServers(session);
-            old = servers.primary().map(Member::name).orElse(null);
+            old = servers.primary().map(MemberStatus::name).orElse(null);
             final String named = wanted == null ? null : wanted.serverName();
             successor = wanted != null && wanted.name().equals(old)
                     ? old
@@ -124,7 +124,7 @@ public final class SwitchoverCommand implements Action {
     }
 
     private void switchSite(Output out) throws IOException, InterruptedException {
-        final Optional<Member> old;
+        final Optional<MemberStatus> old;
         try (Session session = target.connect()) {
             old = Members.withServers(session).primary();
             if (old.filter(primary -> site.equals(primary.site()) && !primary.isSwitching())
@@ -147,7 +147,7 @@ public final class SwitchoverCommand implements Action {
                         servers -> servers.primary()
                                 // Without an answer of the leader, a server knows the primary, but no sites.
                                 .filter(primary -> primary.site() != null)
-                                .filter(primary -> servers.at(site).stream().noneMatch(Member::isSwitching))
+                                .filter(primary -> servers.at(site).stream().noneMatch(MemberStatus::isSwitching))
                                 .isPresent())
                 || !site.equals(progress.servers().primary().orElseThrow().site())) {
             throw ToolException.unknown(
@@ -165,7 +165,7 @@ public final class SwitchoverCommand implements Action {
         out.say("only the members of site " + site + " vote");
         out.field("site", site);
         out.field("primary", successor);
-        out.field("old_primary", old.map(Member::name).orElse(null));
+        out.field("old_primary", old.map(MemberStatus::name).orElse(null));
         if (old.isPresent() && !site.equals(old.get().site())) {
             finish(progress, old.get().name(), successor, out);
         }

@@ -29,7 +29,7 @@ public final class TransferCommand implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
-            final long before = members.leader().map(Member::id).orElse(0);
+            final long before = members.leader().map(MemberStatus::id).orElse(0);
             final long wanted = name == null
                     ? 0
                     : members.named(Members.resolve(target, name)).id();

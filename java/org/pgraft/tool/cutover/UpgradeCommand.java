@@ -15,7 +15,7 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.CutoverState;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
@@ -223,7 +223,7 @@ public final class UpgradeCommand implements Action {
     private static Long releaseOfPrimary(Session session) {
         return Members.withServers(session)
                 .primary()
-                .map(Member::release)
+                .map(MemberStatus::release)
                 .orElseThrow(() -> ToolException.failed("there is no primary", "See pgraft status."));
     }
 

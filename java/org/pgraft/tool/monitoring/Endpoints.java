@@ -19,7 +19,7 @@ import javax.net.ssl.TrustManagerFactory;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.sql.Session;
@@ -31,7 +31,8 @@ import org.pgraft.tool.sql.Session;
  * @param authority the root certificates, in PEM format
  * @param token the password of the pages
  */
-record Endpoints(List<Member> members, int port, CredentialsDirectory credentials, String authority, String token) {
+record Endpoints(
+        List<MemberStatus> members, int port, CredentialsDirectory credentials, String authority, String token) {
     static final String SETTING = "pgraft.monitoring_port";
 
     private static final int TIMEOUT_MILLIS = 5000;
@@ -62,12 +63,12 @@ record Endpoints(List<Member> members, int port, CredentialsDirectory credential
         return new Endpoints(members, otherPort, credentials, authority, token);
     }
 
-    String address(Member member) {
+    String address(MemberStatus member) {
         return HostPort.format(member.host(), port);
     }
 
     /** Reads the metrics of a member, and returns why that fails; empty if it works. */
-    Optional<String> failure(Member member) {
+    Optional<String> failure(MemberStatus member) {
         try {
             final HttpsURLConnection request =
                     (HttpsURLConnection) URI.create("https://" + address(member) + "/metrics")

@@ -10,7 +10,7 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Ports;
@@ -56,7 +56,7 @@ final class OnCommand implements Action {
                     out,
                     current -> Map.of(Endpoints.SETTING, Integer.toString(endpoints.port())));
         }
-        final List<Member> running = running(endpoints);
+        final List<MemberStatus> running = running(endpoints);
         endpoints.members().stream()
                 .filter(member -> !running.contains(member))
                 .forEach(member -> out.say(member.name() + " does not respond; it opens the port when it returns"));
@@ -68,14 +68,14 @@ final class OnCommand implements Action {
         out.field("port", endpoints.port());
     }
 
-    private static List<Member> running(Endpoints endpoints) {
+    private static List<MemberStatus> running(Endpoints endpoints) {
         return endpoints.members().stream()
                 .filter(member -> Ports.responds(member.host(), member.port()))
                 .toList();
     }
 
     private static void requireSeparateMachines(Endpoints present) {
-        if (present.members().stream().map(Member::host).distinct().count()
+        if (present.members().stream().map(MemberStatus::host).distinct().count()
                 < present.members().size()) {
             throw ToolException.failed(
                     "several members have the same address, so they cannot use the same port",
@@ -87,7 +87,7 @@ final class OnCommand implements Action {
         if (present.port() != 0 && (port == null || port == present.port())) {
             return present.port();
         }
-        final List<Member> running = running(present);
+        final List<MemberStatus> running = running(present);
         final int first = port == null ? FIRST_PORT : Ports.checked(port);
         final String users = users(running, first);
         for (int candidate = first; candidate <= (port == null ? LAST_PORT : first); candidate++) {
@@ -103,15 +103,15 @@ final class OnCommand implements Action {
                 "another program uses port " + first + " on " + users, "Choose another one with --port.");
     }
 
-    private static String users(List<Member> members, int port) {
+    private static String users(List<MemberStatus> members, int port) {
         return members.stream()
                 .filter(member -> Ports.responds(member.host(), port))
-                .map(Member::name)
+                .map(MemberStatus::name)
                 .collect(Collectors.joining(", "));
     }
 
-    private static void check(Endpoints endpoints, List<Member> running) throws InterruptedException {
-        final List<Member> open = new ArrayList<>(running);
+    private static void check(Endpoints endpoints, List<MemberStatus> running) throws InterruptedException {
+        final List<MemberStatus> open = new ArrayList<>(running);
         Wait.until(PATIENCE, () -> {
             open.removeIf(member -> endpoints.failure(member).isEmpty());
             return open.isEmpty();

@@ -9,8 +9,8 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
-import org.pgraft.tool.cluster.Member;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.TestedConnections;
@@ -26,21 +26,22 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         service.reload();
         // From now on, the leader can give votes at any time.
         final List<Integer> voters = primary.ask(Members::read).all().stream()
-                .filter(Member::votes)
-                .map(Member::id)
+                .filter(MemberStatus::votes)
+                .map(MemberStatus::id)
                 .toList();
         primary.run(this::addLearner);
-        await(Member::isReady);
+        await(MemberStatus::isReady);
         final ReceivedConfig config = ReceivedConfig.awaitRestart(machine, node.name(), primary);
-        await(Member::isReady);
+        await(MemberStatus::isReady);
         TestedConnections.awaitLearners(primary::rows);
-        final Member known = await(member -> member.site() != null);
+        final MemberStatus known = await(member -> member.site() != null);
         if (known.isAtActiveSite()) {
             awaitVote(voters);
         }
         final boolean neverCounts =
                 machine.server().setting("pgraft.failover_priority").equals("0");
-        final Member own = await(member -> member.isReady() && (!member.votes() || member.counts() || neverCounts));
+        final MemberStatus own =
+                await(member -> member.isReady() && (!member.votes() || member.counts() || neverCounts));
         out.say(node.name()
                 + (node.witness() ? " is a witness" : " streams from the primary")
                 + (own.votes()
@@ -62,7 +63,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     /** The leader gives the votes. Two voters would both be needed for a majority, so it waits for three members. */
     private void awaitVote(List<Integer> earlierVoters) throws InterruptedException {
         final boolean ended = awaitVotes();
-        final List<Member> members = primary.ask(Members::measured);
+        final List<MemberStatus> members = primary.ask(Members::measured);
         members.stream()
                 .filter(member -> member.votes() && !earlierVoters.contains(member.id()))
                 .forEach(member -> out.progress(member.name() + " has a vote"));
@@ -78,8 +79,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     private boolean awaitVotes() throws InterruptedException {
         final long begin = System.nanoTime();
         while (System.nanoTime() - begin < Primary.PATIENCE.toNanos()) {
-            final List<Member> members = primary.ask(Members::measured).stream()
-                    .filter(Member::isAtActiveSite)
+            final List<MemberStatus> members = primary.ask(Members::measured).stream()
+                    .filter(MemberStatus::isAtActiveSite)
                     .toList();
             final boolean enough = members.stream()
                             .filter(member -> member.votes() || member.isReady())
@@ -96,10 +97,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         return false;
     }
 
-    private static List<String> learners(List<Member> members) {
+    private static List<String> learners(List<MemberStatus> members) {
         return members.stream()
                 .filter(member -> !member.votes())
-                .map(Member::name)
+                .map(MemberStatus::name)
                 .toList();
     }
 
@@ -113,7 +114,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     }
 
     private void addLearner(Session session) {
-        final List<Member> members = Members.measured(session);
+        final List<MemberStatus> members = Members.measured(session);
         if (members.stream().anyMatch(member -> member.serverName().equals(node.name()) && member.id() != node.id())) {
             throw ToolException.failed(
                     "another server has joined as " + node.name() + " meanwhile",
@@ -139,10 +140,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     }
 
     /** A copy can take days. So there is a time limit only while the server is unreachable, or needs an operator. */
-    private Member await(Predicate<Member> wanted) throws InterruptedException {
+    private MemberStatus await(Predicate<MemberStatus> wanted) throws InterruptedException {
         long worked = System.nanoTime();
         while (true) {
-            final Member own = primary.ask(Members::measured).stream()
+            final MemberStatus own = primary.ask(Members::measured).stream()
                     .filter(member -> member.id() == node.id())
                     .findAny()
                     .orElse(null);
@@ -166,7 +167,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     }
 
     /** The leader cannot distinguish a server that is down from one that does not reach it. */
-    private String hint(Member own) {
+    private String hint(MemberStatus own) {
         if (own != null && own.is(State.UNREACHABLE) && service.isRunning()) {
             return "PostgreSQL runs, but the leader does not hear from it. Check the addresses in pgraft status, and"
                     + " open the peer ports in both directions. See also " + service.logName() + ".";

@@ -12,7 +12,7 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
@@ -165,7 +165,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
     public static List<String> remaining(Session session, List<String> before) {
         return Members.measured(session).stream()
                 .filter(member -> member.isMisnamed() || (before.contains(member.name()) && !member.isReady()))
-                .map(Member::name)
+                .map(MemberStatus::name)
                 .toList();
     }
 }

@@ -16,7 +16,7 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Ports;
@@ -99,7 +99,7 @@ public final class JoinCommand implements Action {
             }
             checkData(machine, primary);
         }
-        final List<Member> members = primary.ask(Members::measured);
+        final List<MemberStatus> members = primary.ask(Members::measured);
         final Plan plan = new Plan();
         final Node node;
         if (earlier.isPresent() && continues(earlier.get(), machine, members)) {
@@ -202,7 +202,7 @@ public final class JoinCommand implements Action {
     }
 
     /** Whether the server is still the member that its settings describe. Otherwise it joins with a new id. */
-    private boolean continues(Node node, Machine machine, List<Member> members) throws IOException {
+    private boolean continues(Node node, Machine machine, List<MemberStatus> members) throws IOException {
         return node.owns(machine.files())
                 && NodeOptions.isHere(node)
                 && machine.files().isMember()
@@ -212,7 +212,7 @@ public final class JoinCommand implements Action {
     }
 
     private Node newNode(
-            Machine machine, String cluster, List<Member> members, JoinConnections connections, Primary primary)
+            Machine machine, String cluster, List<MemberStatus> members, JoinConnections connections, Primary primary)
             throws IOException, InterruptedException {
         final Optional<Node> earlier = machine.node();
         final String name = options.name(Optional.ofNullable(replace).or(() -> earlier.map(Node::name)));
@@ -221,7 +221,7 @@ public final class JoinCommand implements Action {
         final Optional<String> replaced = members.stream()
                 .filter(member -> member.serverName().equals(replace))
                 .findAny()
-                .map(Member::site);
+                .map(MemberStatus::site);
         final Site site = Site.among(
                 members,
                 options.site()
@@ -230,7 +230,7 @@ public final class JoinCommand implements Action {
                                 .map(node -> node.site().name())),
                 readOnly);
         connections.requireOutgoing();
-        for (Member member : members) {
+        for (MemberStatus member : members) {
             if (!member.serverName().equals(replace)
                     && (member.serverName().equals(name) || (member.host().equals(host) && member.port() == port))) {
                 throw ToolException.failed(
@@ -247,17 +247,17 @@ public final class JoinCommand implements Action {
         return new Node(cluster, id, name, host, port, connections.witness(), false, site);
     }
 
-    private void planReplacement(Plan plan, List<Member> members, Primary primary) {
+    private void planReplacement(Plan plan, List<MemberStatus> members, Primary primary) {
         if (replace == null) {
             return;
         }
-        final Optional<Member> old = members.stream()
+        final Optional<MemberStatus> old = members.stream()
                 .filter(member -> member.serverName().equals(replace))
                 .findAny();
         if (old.isEmpty()) {
             // An interrupted command can have removed it.
             plan.note("warning: there is no member " + replace + ", so none is removed; the members are "
-                    + members.stream().map(Member::serverName).collect(Collectors.joining(", ")));
+                    + members.stream().map(MemberStatus::serverName).collect(Collectors.joining(", ")));
             return;
         }
         if (!old.get().isGone()) {

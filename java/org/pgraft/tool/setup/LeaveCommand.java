@@ -17,7 +17,7 @@ import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
@@ -99,7 +99,7 @@ public final class LeaveCommand implements Action {
                 && !(force && files.knowsOthers());
         if (node.owns(files) && files.isMember() && !force && NodeOptions.isHere(node)) {
             final Primary primary = machine.primary();
-            final List<Member> members;
+            final List<MemberStatus> members;
             try (Session session = Wait.value(Duration.ofSeconds(15), () -> Optional.of(primary.connect()))
                     .orElseThrow()) {
                 session.rows("BEGIN");
@@ -113,7 +113,7 @@ public final class LeaveCommand implements Action {
             if (onlyVoter && members.size() > 1) {
                 throw ToolException.failed(
                         node.name() + " is the only member with a vote",
-                        members.stream().allMatch(Member::isAtActiveSite)
+                        members.stream().allMatch(MemberStatus::isAtActiveSite)
                                 ? "First run pgraft leave on the other members, or remove them with pgraft remove."
                                 : "To continue at another site, first run pgraft switchover --site. Otherwise first"
                                         + " run pgraft leave on the other members.");

@@ -9,7 +9,7 @@ import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.FaultTolerance;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.LocalServer;
 import org.pgraft.tool.machine.NodeFiles;
@@ -40,7 +40,7 @@ final class RenamingTurn {
     void take(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
             release(session);
-            if (!canSpare(session) || (self.is(Member.State.RUNNING) && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
+            if (!canSpare(session) || (self.is(MemberStatus.State.RUNNING) && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
                 return false;
             }
             lease = session.text(
@@ -51,7 +51,7 @@ final class RenamingTurn {
             if (!canSpare(session)) {
                 return false;
             }
-            if (self.is(Member.State.RUNNING)
+            if (self.is(MemberStatus.State.RUNNING)
                     && Boolean.TRUE.equals(FaultTolerance.of(session).survives())) {
                 handOver(session);
                 return false;
@@ -82,17 +82,17 @@ final class RenamingTurn {
 
     /** With fewer than three votes, the time never gets better. */
     private boolean canSpare(Session session) {
-        final List<Member> members = Members.measured(session);
-        for (Member member : members) {
+        final List<MemberStatus> members = Members.measured(session);
+        for (MemberStatus member : members) {
             if (!member.isReady() && !member.isGone()) {
                 return waitFor(member.name() + " is not ready.");
             }
         }
         final FaultTolerance tolerance = FaultTolerance.of(session);
         return Boolean.TRUE.equals(tolerance.survives())
-                || members.stream().filter(Member::votes).count() < 3
+                || members.stream().filter(MemberStatus::votes).count() < 3
                 || waitFor(members.stream()
-                        .filter(Member::isGone)
+                        .filter(MemberStatus::isGone)
                         .findFirst()
                         .map(member -> member.name() + " is not ready.")
                         .orElse(tolerance.message()));
@@ -122,13 +122,13 @@ final class RenamingTurn {
         return false;
     }
 
-    private void await(LocalServer server, BiPredicate<Session, Member> condition)
+    private void await(LocalServer server, BiPredicate<Session, MemberStatus> condition)
             throws IOException, InterruptedException {
         final int node = new NodeFiles(server.data(), server.pgraftDirectory()).nodeId();
         long deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
         while (true) {
             try (Session session = Target.at(server.data()).connect()) {
-                final Member self = Members.measured(session).stream()
+                final MemberStatus self = Members.measured(session).stream()
                         .filter(member -> member.id() == node)
                         .findAny()
                         .orElseThrow(() -> ToolException.failed(

@@ -18,8 +18,8 @@ import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.Member;
-import org.pgraft.tool.cluster.Member.State;
+import org.pgraft.tool.cluster.MemberStatus;
+import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Endpoint;
@@ -82,7 +82,7 @@ public final class RotateCommand implements Action {
                 .map(row -> row.text("member"))
                 .toList();
         // Only now has the leader noticed a member that has just failed.
-        final List<Member> members = machine.primary().ask(RotateCommand::withSites);
+        final List<MemberStatus> members = machine.primary().ask(RotateCommand::withSites);
         checkMajority(members, off);
         checkFenced(members, off);
         checkSites(members, off);
@@ -119,8 +119,8 @@ public final class RotateCommand implements Action {
     }
 
     /** Without an answer of the leader, a server knows the members, but no sites. */
-    private static List<Member> withSites(Session session) {
-        final List<Member> members = Members.measured(session);
+    private static List<MemberStatus> withSites(Session session) {
+        final List<MemberStatus> members = Members.measured(session);
         if (session.text("SHOW pgraft.failover").equals("on")
                 && members.stream().allMatch(member -> member.site() == null)) {
             throw Members.noLeader();
@@ -128,12 +128,13 @@ public final class RotateCommand implements Action {
         return members;
     }
 
-    private static void checkMajority(List<Member> members, List<String> off) {
-        final List<Member> voters = members.stream().filter(Member::votes).toList();
-        final List<Member> missing = voters.stream()
+    private static void checkMajority(List<MemberStatus> members, List<String> off) {
+        final List<MemberStatus> voters =
+                members.stream().filter(MemberStatus::votes).toList();
+        final List<MemberStatus> missing = voters.stream()
                 .filter(member -> off.contains(member.serverName()))
                 .toList();
-        if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(Member::healthy)) {
+        if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(MemberStatus::healthy)) {
             throw ToolException.notAccepted(
                     "the cluster needs " + String.join(", ", off)
                             + ", which cannot receive credentials from this member",
@@ -142,10 +143,10 @@ public final class RotateCommand implements Action {
     }
 
     /** A member that refuses the new credentials could never learn of the recovery. */
-    private static void checkFenced(List<Member> members, List<String> off) {
+    private static void checkFenced(List<MemberStatus> members, List<String> off) {
         final List<String> lost = members.stream()
                 .filter(member -> member.isFromBeforeRecovery() && off.contains(member.serverName()))
-                .map(Member::name)
+                .map(MemberStatus::name)
                 .toList();
         if (!lost.isEmpty()) {
             throw ToolException.notAccepted(
@@ -156,10 +157,10 @@ public final class RotateCommand implements Action {
     }
 
     /** A site that does not respond may have taken over. With other credentials, it could not fence this one. */
-    private static void checkSites(List<Member> members, List<String> off) {
+    private static void checkSites(List<MemberStatus> members, List<String> off) {
         members.stream()
                 .filter(member -> member.site() != null && !member.isAtActiveSite() && !member.isAtReadOnlySite())
-                .collect(Collectors.groupingBy(Member::site))
+                .collect(Collectors.groupingBy(MemberStatus::site))
                 .forEach((site, there) -> {
                     final long silent = there.stream()
                             .filter(member -> off.contains(member.serverName()))

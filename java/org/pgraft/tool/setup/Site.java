@@ -3,7 +3,7 @@ package org.pgraft.tool.setup;
 import java.util.List;
 import java.util.Optional;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.Member;
+import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 
 /** The site of a member, as its settings describe it. */
@@ -21,7 +21,7 @@ record Site(String name, boolean readOnly) {
      * @param wanted the site in the options or in its earlier settings
      * @param readOnly whether the options say so. Otherwise the members of the site decide
      */
-    static Site among(List<Member> members, Optional<String> wanted, boolean readOnly) {
+    static Site among(List<MemberStatus> members, Optional<String> wanted, boolean readOnly) {
         final List<String> sites = new Members(members).sites();
         if (wanted.isEmpty() && (sites.size() > 1 || readOnly)) {
             throw ToolException.usage(
@@ -29,11 +29,12 @@ record Site(String name, boolean readOnly) {
                     "Specify --site. The present sites are " + String.join(", ", sites) + ".");
         }
         final String name = wanted.orElse(sites.isEmpty() ? DEFAULT : sites.get(0));
-        final Optional<Member> other =
+        final Optional<MemberStatus> other =
                 members.stream().filter(member -> name.equals(member.site())).findAny();
         if (readOnly && other.filter(member -> !member.isAtReadOnlySite()).isPresent()) {
             throw ToolException.usage("site " + name + " is not read-only", "Choose another name with --site.");
         }
-        return new Site(name, readOnly || other.filter(Member::isAtReadOnlySite).isPresent());
+        return new Site(
+                name, readOnly || other.filter(MemberStatus::isAtReadOnlySite).isPresent());
     }
 }

@@ -16,9 +16,9 @@ import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.config.ConfigMembers;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
 
@@ -30,7 +30,7 @@ record ConfigPeers(
 
     @Override
     public List<ConfigMembers.Member> all(long timeoutNanos) throws PgraftException {
-        return Row.decodeAll(Responses.require(
+        return NamedRow.decodeAll(Responses.require(
                         leader.ask(new FailoverRequest.Status(), timeoutNanos).join()))
                 .stream()
                 .map(row -> new ConfigMembers.Member(

@@ -43,10 +43,10 @@ import org.pgraft.consensus.ratis.GroupFiles;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.datadir.ServerRebuild;
-import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.failover.FlushedWalFile;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.lostmajority.LostMajority;
 import org.pgraft.database.rules.Rules;
-import org.pgraft.database.server.PostgresServer;
-import org.pgraft.database.service.FlushedWalFile;
 import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.ServerHealth;
@@ -289,7 +289,7 @@ public final class Engine {
                 cluster,
                 new GenerationGuard(cluster, identity, table, senders, clients, this::fence, this::leaveGeneration),
                 senders,
-                new RecoveryService(cluster, files, identity, node, backups, clients, host.clock()),
+                new LostMajority(cluster, files, identity, node, backups, clients, host.clock()),
                 new AddressExchange(
                         cluster,
                         files.root(),

@@ -14,7 +14,7 @@ import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.membership.MembershipEvents;
 import org.pgraft.consensus.peer.PeerStatusTable;
 import org.pgraft.database.config.ConfigKeeper;
-import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.failover.FailoverService;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.store.LogPosition;

@@ -1,6 +1,6 @@
 package org.pgraft.worker.engine;
 
-import org.pgraft.database.server.PostgresServer;
+import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EventSink;
 import org.pgraft.node.runtime.LeasePublisher;

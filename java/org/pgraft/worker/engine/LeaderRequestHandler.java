@@ -10,7 +10,7 @@ import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.consensus.proposal.LeaderLog;
-import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.failover.FailoverService;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.LeaseRequest;
 import org.pgraft.node.protocol.Op;

@@ -24,20 +24,20 @@ import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.connections.NewConnections;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.cutover.TaskRunner;
-import org.pgraft.database.cutover.restore.StandbyBackup;
 import org.pgraft.database.datadir.ArchivedTimelines;
 import org.pgraft.database.datadir.ServerRebuild;
+import org.pgraft.database.failover.ClusterAccess;
+import org.pgraft.database.failover.FailoverService;
+import org.pgraft.database.failover.FlushedWalFile;
+import org.pgraft.database.failover.LastBoot;
+import org.pgraft.database.failover.MachineAccess;
+import org.pgraft.database.failover.NodeNames;
+import org.pgraft.database.failover.RestoreWatch;
 import org.pgraft.database.prewarm.Prewarmer;
+import org.pgraft.database.restore.StandbyBackup;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
-import org.pgraft.database.service.ClusterAccess;
-import org.pgraft.database.service.FailoverService;
-import org.pgraft.database.service.FlushedWalFile;
-import org.pgraft.database.service.LastBoot;
-import org.pgraft.database.service.LocalServer;
-import org.pgraft.database.service.NodeNames;
-import org.pgraft.database.service.RestoreWatch;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
@@ -137,7 +137,7 @@ record LocalFailover(
         final FailoverService service = new FailoverService(
                 new FailoverService.Options(
                         self, failover, settings.leaseMillis(), settings.electionTimeoutMillis(), rules),
-                new LocalServer(
+                new MachineAccess(
                         parts.host().server(),
                         rebuild,
                         config,

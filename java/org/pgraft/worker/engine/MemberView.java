@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.ClusterStatus;
 import org.pgraft.consensus.peer.PeerStatusTable;
-import org.pgraft.database.service.FailoverService;
+import org.pgraft.database.failover.FailoverService;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.StatusReport;

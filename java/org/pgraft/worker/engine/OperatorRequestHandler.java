@@ -12,20 +12,20 @@ import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.cutover.CutoverOrders;
 import org.pgraft.database.cutover.CutoverView;
+import org.pgraft.database.failover.FailoverService;
 import org.pgraft.database.orders.MemberRemoval;
 import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Rules;
-import org.pgraft.database.service.FailoverService;
 import org.pgraft.database.sites.SiteSwitch;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.FailoverOverview.Election;
 import org.pgraft.database.status.ServerStatus;
 import org.pgraft.node.protocol.FailoverRequest;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.node.settings.Settings;
@@ -63,17 +63,17 @@ final class OperatorRequestHandler {
     ByteBuffer status(Store open) throws PgraftException {
         final FailoverState state = failover.stateOf(open.failover());
         final List<ServerStatus> servers = enabled ? failover.servers(state) : List.of();
-        return Row.response(servers.stream().map(ServerStatus::row).toList());
+        return NamedRow.response(servers.stream().map(ServerStatus::row).toList());
     }
 
     /** The {@link Election#row} of the latest promotions, oldest first. */
     ByteBuffer history(Store open) throws PgraftException {
         final List<Election> elections = FailoverOverview.elections(failover.stateOf(open.failover()), names);
-        return Row.response(elections.stream().map(Election::row).toList());
+        return NamedRow.response(elections.stream().map(Election::row).toList());
     }
 
     ByteBuffer cutover(Store open) throws PgraftException {
-        return Row.response(CutoverView.rows(failover.stateOf(open.failover()), names));
+        return NamedRow.response(CutoverView.rows(failover.stateOf(open.failover()), names));
     }
 
     /** Whether requests about the servers can be answered. Otherwise the sender repeats them. */
@@ -116,8 +116,9 @@ final class OperatorRequestHandler {
             if (order instanceof FailoverRequest.CutoverOrder cutover) {
                 final FailoverState next =
                         new CutoverOrders(new Rules(), state, failover.cluster(state), names).next(cutover);
-                final Row id = new Row().value("id", next.orders().cutover().id());
-                return record(next, new Answer(Verdict.ANSWERED, Row.response(List.of(id))), open, timeoutNanos);
+                final NamedRow id =
+                        new NamedRow().value("id", next.orders().cutover().id());
+                return record(next, new Answer(Verdict.ANSWERED, NamedRow.response(List.of(id))), open, timeoutNanos);
             }
             final OperatorRequests.Accepted accepted = check((FailoverRequest.Order) order, state);
             final boolean changes = !accepted.orders().equals(state.orders());

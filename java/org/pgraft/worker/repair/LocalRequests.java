@@ -16,9 +16,9 @@ import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.FailoverRequest.Kind;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.protocol.WireReader;
 import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.shared.os.RecoveryRequest.Order;
@@ -79,7 +79,7 @@ public final class LocalRequests {
     /** For a failover, see {@link FailoverRequest.Order}. */
     private static List<Map<String, String>> rows(Order order, ByteBuffer response) throws PgraftException {
         if (!order.failover()) {
-            return Row.decodeAll(response);
+            return NamedRow.decodeAll(response);
         }
         final WireReader in = new WireReader(Responses.body(response), "response");
         in.flag();

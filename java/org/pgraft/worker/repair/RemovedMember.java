@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.pgraft.database.datadir.ServerRebuild;
-import org.pgraft.database.service.FlushedWalFile;
+import org.pgraft.database.failover.FlushedWalFile;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.EngineException;

@@ -13,7 +13,7 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerPort;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.lostmajority.LostMajority;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
@@ -31,7 +31,7 @@ public record RepairMessages(
         UUID cluster,
         GenerationGuard guard,
         RemovedSenders removed,
-        RecoveryService recovery,
+        LostMajority recovery,
         AddressExchange addresses,
         Consumer<UUID> replaced)
         implements PeerPort.Filter {

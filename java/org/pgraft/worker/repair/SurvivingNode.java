@@ -14,11 +14,11 @@ import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.database.datadir.ArchiveReader;
 import org.pgraft.database.datadir.ArchiveSearch;
-import org.pgraft.database.recovery.RecoveryService;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.lostmajority.LostMajority;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
-import org.pgraft.database.server.PostgresServer;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.DataDirectory;
@@ -46,7 +46,7 @@ public record SurvivingNode(
         Supplier<Optional<Running>> replica,
         Supplier<String> restoreCommand,
         Runnable restartSoon)
-        implements RecoveryService.Node {
+        implements LostMajority.Node {
     /** A report cannot be read while the worker writes it. */
     private static final int REPORT_ATTEMPTS = 100;
 

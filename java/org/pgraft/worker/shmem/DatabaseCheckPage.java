@@ -12,7 +12,7 @@ import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.worker.shmem.Headers.PgraftDatabaseCheck;
 
 /**
- * Lets {@code native/worker/database_check.c} take the steps of {@link DatabaseChecks}.
+ * Lets {@code native/query/database_check.c} take the steps of {@link DatabaseChecks}.
  *
  * <p>The worker's main thread calls {@link #tick}; any thread may read the results.
  */

@@ -5,7 +5,7 @@ import java.util.Optional;
 import org.pgraft.worker.shmem.Headers.PgraftDoctor;
 
 /**
- * The last result of {@code pgraft_doctor()}, which {@code native/worker/doctor.c} writes.
+ * The last result of {@code pgraft_doctor()}, which {@code native/query/doctor.c} writes.
  *
  * <p>Any thread may call the methods.
  */

@@ -15,6 +15,8 @@ import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay;
 import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.CommitQuorum;
@@ -23,8 +25,6 @@ import org.pgraft.database.rules.PrimaryQuorum;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.server.PostgresServer;
-import org.pgraft.database.server.ServerMaintenance;
 import org.pgraft.database.status.UnusedSlot;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
@@ -169,7 +169,7 @@ public final class FailoverPage implements PostgresServer {
                 Activity.STARTING.condition(),
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
-        // report() in native/failover/server.c is the writer.
+        // report() in native/failover/round.c is the writer.
         return memory.isUnchanged(page + PgraftFailover.REPORT_SEQUENCE, sequence)
                 ? Optional.of(report)
                 : Optional.empty();

@@ -1,6 +1,6 @@
 package org.pgraft.worker.shmem;
 
-import org.pgraft.database.server.ServerMaintenance;
+import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.worker.shmem.Headers.PgraftMaintenance;
 
 /** The side of the engine of {@code PgraftMaintenance} in {@code native/shmem/failover_page.h}. */

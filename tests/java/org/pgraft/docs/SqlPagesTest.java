@@ -27,8 +27,7 @@ final class SqlPagesTest {
     @Test
     void when_the_sql_of_the_pages_is_executed_then_its_output_matches() throws Exception {
         int typed = 0;
-        try (TestCluster cluster = TestCluster.started(
-                3, Map.of("timezone", "UTC"))) {
+        try (TestCluster cluster = TestCluster.started(3, Map.of("timezone", "UTC"))) {
             // The examples expect this state.
             TestNode first = cluster.node(1);
             Await.until(

@@ -102,7 +102,7 @@ final class KnownClusterTest extends RoutesFixture {
 
     @Test
     void when_an_address_has_special_characters_then_it_is_unknown() {
-        assertEquals(Map.of(1, Optional.empty()), Membership.parse("1=a/x?ssl=false:5432"));
+        assertEquals(Map.of(1, Optional.empty()), ReportedMembers.parse("1=a/x?ssl=false:5432"));
     }
 
     @Test
@@ -134,7 +134,7 @@ final class KnownClusterTest extends RoutesFixture {
         assertEquals(to(), routes.forWrites(List.of(A)));
         see(A, PRIMARY, 3);
         assertEquals(to(), routes.forWrites(List.of(A)));
-        assertTrue(cluster.objection(new Membership(name, 0, 1, "main", Map.of(), Set.of()))
+        assertTrue(cluster.objection(new ReportedMembers(name, 0, 1, "main", Map.of(), Set.of()))
                 .orElseThrow()
                 .contains("pooler setup"));
 

@@ -38,13 +38,13 @@ abstract class RoutesFixture {
 
     void see(Address server, ServerView view, long now) {
         final int node = server.host().charAt(0) - 'a' + 1;
-        final Membership membership = new Membership(
+        final ReportedMembers membership = new ReportedMembers(
                 name,
                 generation,
                 node,
                 hasSites && node == 3 ? "far" : "main",
-                Membership.parse(members),
-                Membership.parseRemoved(members));
+                ReportedMembers.parse(members),
+                ReportedMembers.parseRemoved(members));
         routes.see(server, view, Optional.of(membership).filter(any -> view.hasAnswered()), now);
     }
 

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.pgraft.database.datadir.Plan;
+import org.pgraft.database.datadir.OfflinePlan;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.Tablespaces;
 import org.pgraft.shared.os.DurableFile;
@@ -93,8 +93,8 @@ public record Folders(ServerFiles files, long id) {
     }
 
     private void delete(String name) throws IOException {
-        if (Plan.uses(files, name)) {
-            Plan.cancel(files);
+        if (OfflinePlan.uses(files, name)) {
+            OfflinePlan.cancel(files);
         }
         if (Files.exists(files.folder(name))) {
             stopServers(files.folder(name).toRealPath());

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.settings.Settings;
@@ -28,7 +28,7 @@ public final class Job {
     private final ServerReport own;
     private final Folders folders;
 
-    private final List<Finding> findings = new ArrayList<>();
+    private final List<CutoverFinding> findings = new ArrayList<>();
     private boolean mustConvert;
     private long pauseMillis;
     private NewData data = NewData.NONE;
@@ -97,31 +97,31 @@ public final class Job {
     }
 
     public void error(String message, String hint) {
-        add(Finding.Level.ERROR, Finding.Code.NONE, message, hint);
+        add(CutoverFinding.Level.ERROR, CutoverFinding.Code.NONE, message, hint);
     }
 
     public void warning(String message, String hint) {
-        add(Finding.Level.WARNING, Finding.Code.NONE, message, hint);
+        add(CutoverFinding.Level.WARNING, CutoverFinding.Code.NONE, message, hint);
     }
 
     public void info(String message, String hint) {
-        add(Finding.Level.INFO, Finding.Code.NONE, message, hint);
+        add(CutoverFinding.Level.INFO, CutoverFinding.Code.NONE, message, hint);
     }
 
     /** Reports a finding that a program must recognize. */
-    public void add(Finding.Level level, Finding.Code code, String message, String hint) {
+    public void add(CutoverFinding.Level level, CutoverFinding.Code code, String message, String hint) {
         add(level, code, "", message, hint);
     }
 
     /** As above, for a code that has a subject. */
-    public void add(Finding.Level level, Finding.Code code, String subject, String message, String hint) {
+    public void add(CutoverFinding.Level level, CutoverFinding.Code code, String subject, String message, String hint) {
         final long count =
                 findings.stream().filter(finding -> finding.level() == level).count();
         if (count <= FINDINGS_MAX) {
             findings.add(
                     count < FINDINGS_MAX
-                            ? new Finding(own.node(), level, message, hint, code, subject)
-                            : new Finding(own.node(), level, "there are more findings than these", ""));
+                            ? new CutoverFinding(own.node(), level, message, hint, code, subject)
+                            : new CutoverFinding(own.node(), level, "there are more findings than these", ""));
         }
     }
 

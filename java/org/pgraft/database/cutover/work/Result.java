@@ -1,7 +1,7 @@
 package org.pgraft.database.cutover.work;
 
 import java.util.List;
-import org.pgraft.database.rules.Finding;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.NewData;
 
 /**
@@ -10,8 +10,8 @@ import org.pgraft.database.rules.NewData;
  * @param mustConvert whether only this server can be the source
  * @param pauseMillis the expected pause; 0 if unknown
  */
-public record Result(List<Finding> findings, boolean mustConvert, long pauseMillis, NewData data) {
+public record Result(List<CutoverFinding> findings, boolean mustConvert, long pauseMillis, NewData data) {
     public boolean hasFailed() {
-        return findings.stream().anyMatch(Finding::isError);
+        return findings.stream().anyMatch(CutoverFinding::isError);
     }
 }

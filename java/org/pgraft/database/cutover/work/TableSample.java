@@ -2,7 +2,7 @@ package org.pgraft.database.cutover.work;
 
 import java.io.IOException;
 import java.util.List;
-import org.pgraft.database.rules.Finding;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.ServerReport;
 
 /** The last task of each member in a cutover: it reads some pages of tables in each database, while clients work. */
@@ -59,7 +59,7 @@ public record TableSample(Job job) {
 
     private boolean isGivenUp(OwnServer database) {
         return job.cutover().findings().stream()
-                .anyMatch(finding -> finding.code() == Finding.Code.UNUSABLE_DATABASE
+                .anyMatch(finding -> finding.code() == CutoverFinding.Code.UNUSABLE_DATABASE
                         && finding.subject().equals(database.database()));
     }
 
@@ -69,8 +69,8 @@ public record TableSample(Job job) {
 
     private void report(String subject, String reason, String remedy) {
         job.add(
-                Finding.Level.ERROR,
-                Finding.Code.UNVERIFIED,
+                CutoverFinding.Level.ERROR,
+                CutoverFinding.Code.UNVERIFIED,
                 "could not verify the new data in " + subject + ": " + reason,
                 remedy);
     }

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.rules.ServerReport.Fault;
-import org.pgraft.database.server.PostgresServer;
 
 /** The rules for all causes and hints. */
 final class ObstacleTest {

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.store.VersionedRecord;
 
 /** The replicated configuration, and its file. */
@@ -63,7 +63,7 @@ final class ConfigurationTest {
                 current = change(current, -1, settings);
             }
             assertFalse(current.history().isEmpty());
-            assertTrue(Row.response(current.historyRows()).remaining() < Limits.RESPONSE_BYTES_MAX);
+            assertTrue(NamedRow.response(current.historyRows()).remaining() < Limits.RESPONSE_BYTES_MAX);
         }
     }
 

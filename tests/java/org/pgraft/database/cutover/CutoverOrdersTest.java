@@ -18,7 +18,7 @@ import org.pgraft.database.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.Cutover.Roles;
-import org.pgraft.database.rules.Finding;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
@@ -135,7 +135,9 @@ final class CutoverOrdersTest {
         assertRefused("upgrade release=18 keep=n3", "server \"n3\" cannot keep the old release");
         final Cutover cutover = order("upgrade release=18");
         assertEquals(Set.of(1, 3), cutover.pending());
-        assertEquals(List.of(2), cutover.findings().stream().map(Finding::node).toList());
+        assertEquals(
+                List.of(2),
+                cutover.findings().stream().map(CutoverFinding::node).toList());
     }
 
     @Test
@@ -243,7 +245,7 @@ final class CutoverOrdersTest {
         lack(3, LOCALE);
         assertEquals(
                 List.of("lacks the locale, which the databases need"),
-                order(words).findings().stream().map(Finding::message).toList());
+                order(words).findings().stream().map(CutoverFinding::message).toList());
     }
 
     private void lack(int node, Lacks lacks) {

@@ -150,7 +150,7 @@ final class OfflineTest {
         for (String name : OWN) {
             assertEquals("own", Files.readString(files.data().resolve(name)));
         }
-        assertFalse(Plan.exists(files));
+        assertFalse(OfflinePlan.exists(files));
     }
 
     /** What must be true in the end. */
@@ -159,11 +159,11 @@ final class OfflineTest {
     }
 
     /** Carries out a plan as often as it has changes, and stops it before another one each time. */
-    private void stopEverywhere(Plan plan, Rewound rewound, Check check) throws Exception {
+    private void stopEverywhere(OfflinePlan plan, Rewound rewound, Check check) throws Exception {
         stopEverywhere(plan, rewound, files -> {}, files -> {}, check);
     }
 
-    private void stopEverywhere(Plan plan, Rewound rewound, Check prepare, Check whenStopped, Check check)
+    private void stopEverywhere(OfflinePlan plan, Rewound rewound, Check prepare, Check whenStopped, Check check)
             throws Exception {
         final int[] left = {0};
         final FileChanges changes = new FileChanges() {
@@ -205,7 +205,7 @@ final class OfflineTest {
 
     @Test
     void when_the_change_to_a_server_without_data_is_interrupted_then_the_old_files_are_complete() throws Exception {
-        stopEverywhere(Plan.makeRoom("old-1-2-ff", "empty-1"), Rewound.DONE, files -> {
+        stopEverywhere(OfflinePlan.makeRoom("old-1-2-ff", "empty-1"), Rewound.DONE, files -> {
             assertServer("empty", files.data());
             assertServer("old", files.folder("old-1-2-ff"));
         });
@@ -213,7 +213,7 @@ final class OfflineTest {
 
     @Test
     void when_the_exchange_is_stopped_anywhere_then_the_next_start_finishes_it() throws Exception {
-        stopEverywhere(Plan.copy("old-1", "new-1"), Rewound.DONE, files -> {
+        stopEverywhere(OfflinePlan.copy("old-1", "new-1"), Rewound.DONE, files -> {
             assertServer("new", files.data());
             assertServer("old", files.folder("old-1"));
             assertTrue(files.isCopied());
@@ -224,7 +224,7 @@ final class OfflineTest {
     void when_a_change_of_the_release_is_stopped_anywhere_then_one_release_can_start_and_finishes_it()
             throws Exception {
         stopEverywhere(
-                Plan.cutOver("old-1", "new-1"),
+                OfflinePlan.cutOver("old-1", "new-1"),
                 Rewound.DONE,
                 files -> {
                     final Path folder = Tablespaces.folder(tablespace(files), "new-1");
@@ -248,7 +248,7 @@ final class OfflineTest {
 
     @Test
     void when_pg_rewind_changes_nothing_then_the_files_return() throws Exception {
-        stopEverywhere(Plan.rewind("rewound-1", "host=a port=1"), Rewound.UNCHANGED, files -> {
+        stopEverywhere(OfflinePlan.rewind("rewound-1", "host=a port=1"), Rewound.UNCHANGED, files -> {
             // If the process was stopped while pg_rewind could have run, the files are not trusted.
             final String label = read(files.data(), "base/1/1259");
             assertServer(label, files.data());
@@ -259,7 +259,7 @@ final class OfflineTest {
     @Test
     void when_pg_rewind_is_canceled_then_the_files_return_and_it_does_not_count_as_a_failure() throws Exception {
         final ServerFiles files = server(0);
-        Plan.rewind("rewound-1", "host=a port=1").write(files);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(files);
         new Offline(files, new FileChanges(), new Programs(Rewound.CANCELED, false)).run();
         assertServer("old", files.data());
         assertOwnFiles(files);
@@ -275,7 +275,7 @@ final class OfflineTest {
         fields.putInt(48, 3).putInt(144, 4);
         Files.write(files.data().resolve("global/pg_control"), control);
         Files.writeString(files.data().resolve("PG_VERSION"), "15\n");
-        Plan.rewind("rewound-1", "host=a port=1").write(files);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(files);
         final AtomicInteger seen = new AtomicInteger();
         final ServerPrograms programs = new ServerPrograms() {
             @Override
@@ -307,7 +307,7 @@ final class OfflineTest {
     @Test
     void when_pg_rewind_succeeds_then_the_rewound_files_return() throws Exception {
         final ServerFiles files = server(0);
-        Plan.rewind("rewound-1", "host=a port=1").write(files);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(files);
         new Offline(files, new FileChanges(), new Programs(Rewound.DONE, false)).run();
         assertEquals("rewound", read(files.data(), "base/1/1259"));
         assertEquals(List.of("rewound-1"), files.names(Kind.REWOUND));
@@ -317,7 +317,7 @@ final class OfflineTest {
     @Test
     void when_the_primary_is_not_ready_then_the_server_starts_unchanged() throws Exception {
         final ServerFiles files = server(0);
-        Plan.rewind("rewound-1", "host=a port=1").write(files);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(files);
         final Programs programs = new Programs(Rewound.DONE, false);
         programs.ready = false;
         new Offline(files, new FileChanges(), programs).run();
@@ -328,14 +328,14 @@ final class OfflineTest {
     @Test
     void when_pg_rewind_is_killed_or_fails_then_the_server_starts_without_data() throws Exception {
         final ServerFiles killed = server(0);
-        Plan.rewind("rewound-1", "host=a port=1").write(killed);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(killed);
         final Offline offline = new Offline(killed, new FileChanges(), new Programs(Rewound.DONE, true));
         assertThrows(Killed.class, offline::run);
         offline.run();
         assertServer("empty", killed.data());
 
         final ServerFiles failed = server(1);
-        Plan.rewind("rewound-1", "host=a port=1").write(failed);
+        OfflinePlan.rewind("rewound-1", "host=a port=1").write(failed);
         new Offline(failed, new FileChanges(), new Programs(Rewound.INCOMPLETE, false)).run();
         assertServer("empty", failed.data());
     }
@@ -346,7 +346,7 @@ final class OfflineTest {
         final ServerFiles files = server(0);
         createServer(files.folder("new-1"), files.walFolder("new-1"), "new");
         Files.writeString(files.data().resolve("global/pg_control"), control(SHUT_DOWN) + "old");
-        Plan.copy("old-1-3-1000028", "new-1").write(files);
+        OfflinePlan.copy("old-1-3-1000028", "new-1").write(files);
         new Offline(files, new FileChanges(), new Programs(Rewound.DONE, false)).run();
         assertServer("new", files.data());
         assertServer("old", files.folder("old-1"));

@@ -9,8 +9,8 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.datadir.Plan.Action;
-import org.pgraft.database.datadir.Plan.Step;
+import org.pgraft.database.datadir.OfflinePlan.Action;
+import org.pgraft.database.datadir.OfflinePlan.Step;
 import org.pgraft.formats.Formats;
 import org.pgraft.shared.version.LaterVersionException;
 
@@ -21,7 +21,7 @@ final class PlanFormatsTest {
 
     @Test
     void when_a_committed_plan_is_read_then_it_has_its_steps() throws Exception {
-        Plan plan = new Plan(List.of(
+        OfflinePlan plan = new OfflinePlan(List.of(
                 new Step(Action.OUT, "old-1"),
                 new Step(Action.RELEASE, "new-2", "old-1"),
                 new Step(Action.IN, "new-2"),
@@ -33,7 +33,7 @@ final class PlanFormatsTest {
                 "plan",
                 temp,
                 data -> plan.write(new ServerFiles(data)),
-                data -> assertEquals(plan, Plan.read(new ServerFiles(data))));
+                data -> assertEquals(plan, OfflinePlan.read(new ServerFiles(data))));
     }
 
     @Test
@@ -42,9 +42,9 @@ final class PlanFormatsTest {
         String text = Formats.LATER + "\nUNKNOWN\n";
         Path file = Files.writeString(Files.createDirectories(files.work()).resolve("plan"), text);
         for (Executable use : List.<Executable>of(
-                () -> Plan.read(files),
-                () -> Plan.uses(files, "new-1"),
-                () -> Plan.cancel(files),
+                () -> OfflinePlan.read(files),
+                () -> OfflinePlan.uses(files, "new-1"),
+                () -> OfflinePlan.cancel(files),
                 () -> ServerRebuild.forgetSource(temp))) {
             assertEquals(
                     Formats.needsLater("file \"" + file + "\""),

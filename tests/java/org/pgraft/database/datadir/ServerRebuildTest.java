@@ -113,11 +113,11 @@ final class ServerRebuildTest {
     void when_a_server_becomes_the_primary_then_no_plan_remains_for_its_next_start() throws Exception {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final ServerFiles files = new ServerFiles(data);
-        Plan.copy("old-1", "new-1").write(files);
+        OfflinePlan.copy("old-1", "new-1").write(files);
         try (ServerRebuild rebuild = start(NO_BACKUP)) {
             assertFalse(rebuild.cancel());
             Await.until("the plan is canceled", rebuild::cancel);
-            assertFalse(Plan.exists(files));
+            assertFalse(OfflinePlan.exists(files));
 
             rebuild.copy("host=nowhere", Optional.empty(), FailoverState.INITIAL);
             assertFalse(rebuild.cancel(), "a copy is in progress");

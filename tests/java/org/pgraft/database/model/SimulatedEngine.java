@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.lease.SimulatedMember;
 import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.service.ClusterAccess;
-import org.pgraft.database.service.FailoverService;
-import org.pgraft.database.service.LocalServer;
-import org.pgraft.database.service.NodeNames;
+import org.pgraft.database.failover.ClusterAccess;
+import org.pgraft.database.failover.FailoverService;
+import org.pgraft.database.failover.MachineAccess;
+import org.pgraft.database.failover.NodeNames;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Request;
@@ -38,7 +38,7 @@ final class SimulatedEngine implements ClusterAccess, SimulatedMember.Listener {
         CompletableFuture<ByteBuffer> handle(SimulatedEngine leader) throws PgraftException;
     }
 
-    SimulatedEngine(FailoverSimulation cluster, SimulatedMember member, LocalServer local) {
+    SimulatedEngine(FailoverSimulation cluster, SimulatedMember member, MachineAccess local) {
         this.cluster = cluster;
         this.member = member;
         stored = cluster.initial;

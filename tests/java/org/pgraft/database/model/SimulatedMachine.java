@@ -18,15 +18,15 @@ import org.pgraft.database.cutover.Task;
 import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.datadir.ArchivedTimelines;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.failover.LastBoot;
+import org.pgraft.database.failover.MachineAccess;
+import org.pgraft.database.failover.RestoreWatch;
 import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.service.LastBoot;
-import org.pgraft.database.service.LocalServer;
-import org.pgraft.database.service.RestoreWatch;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** A machine of a {@link FailoverSimulation}: its server, its engine, and the work on its files. */
@@ -66,7 +66,7 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
         engine = new SimulatedEngine(
                 cluster,
                 member,
-                new LocalServer(
+                new MachineAccess(
                         postgres,
                         this,
                         this,

@@ -5,11 +5,11 @@ import static org.pgraft.consensus.lease.LeaseSimulation.MS;
 import java.util.List;
 import org.pgraft.consensus.lease.SimulatedMember;
 import org.pgraft.database.cutover.CutoverOrders;
+import org.pgraft.database.failover.FailoverService;
 import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.service.FailoverService;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
 

@@ -8,13 +8,13 @@ import java.util.function.BooleanSupplier;
 import org.pgraft.consensus.lease.LeaseSimulation;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.localserver.ServerMaintenance;
+import org.pgraft.database.localserver.UnmanagedServer;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.PrimaryQuorum;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Member;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.database.server.ServerMaintenance;
-import org.pgraft.database.server.UnmanagedServer;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** What {@code native/failover} does with a server. It outlives the engine, and ends when the server restarts. */

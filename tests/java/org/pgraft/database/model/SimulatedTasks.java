@@ -11,8 +11,8 @@ import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.model.SimulatedDisk.Attempt;
 import org.pgraft.database.model.SimulatedDisk.Data;
 import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.ReplacedFiles;
@@ -37,7 +37,7 @@ final class SimulatedTasks {
         final Attempt attempt = disk.attempt;
         if (fails || !succeeds(disk, attempt)) {
             return new Result(
-                    List.of(new Finding(disk.server.node, Finding.Level.ERROR, "has failed", "")),
+                    List.of(new CutoverFinding(disk.server.node, CutoverFinding.Level.ERROR, "has failed", "")),
                     false,
                     0,
                     NewData.NONE);

@@ -31,9 +31,9 @@ import org.pgraft.database.status.ServerStatus;
 import org.pgraft.node.protocol.FailoverRequest.Kind;
 import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -480,8 +480,8 @@ final class OperatorRequestsTest {
         final List<ServerStatus> servers =
                 ServerStatus.of(decision, state, cluster(), node -> "n" + node, node -> Obstacle.NONE);
         final ByteBuffer answer =
-                Row.response(servers.stream().map(ServerStatus::row).toList());
-        final List<Map<String, String>> rows = Row.decodeAll(answer);
+                NamedRow.response(servers.stream().map(ServerStatus::row).toList());
+        final List<Map<String, String>> rows = NamedRow.decodeAll(answer);
         assertEquals(
                 List.of("n1", "n2", "n3"),
                 rows.stream().map(row -> row.get("name")).toList());

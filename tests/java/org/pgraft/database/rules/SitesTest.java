@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.recovery.NewGeneration;
+import org.pgraft.database.lostmajority.NewGeneration;
 import org.pgraft.database.rules.ElectionResult.Cause;
 import org.pgraft.database.rules.RollingRestart.Method;
 import org.pgraft.database.rules.RollingRestart.Turn;

@@ -16,8 +16,8 @@ import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;
 import org.pgraft.database.rules.ServerReport.Standby;
 import org.pgraft.database.rules.ThreeServers;
+import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.Row;
 import org.pgraft.node.runtime.Errors;
 
 /** What the status says about servers that wait or do not respond. */
@@ -114,7 +114,7 @@ final class ServerStatusTest {
                         "streaming",
                         "lag_bytes",
                         "0")),
-                Row.decodeAll(Row.response(List.of(server.row()))));
+                NamedRow.decodeAll(NamedRow.response(List.of(server.row()))));
     }
 
     private List<String> states() {

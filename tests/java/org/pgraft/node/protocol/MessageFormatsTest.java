@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
-import org.pgraft.database.recovery.Survivor;
+import org.pgraft.database.lostmajority.Survivor;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.formats.Formats;
@@ -137,8 +137,9 @@ public final class MessageFormatsTest {
         add(
                 "response.rows",
                 List.of(Map.of("name", "n1", "lag", "7"), Map.of()),
-                Row.response(List.of(new Row().text("name", "n1").count("lag", 7), new Row().count("lag", -1))),
-                Row::decodeAll);
+                NamedRow.response(
+                        List.of(new NamedRow().text("name", "n1").count("lag", 7), new NamedRow().count("lag", -1))),
+                NamedRow::decodeAll);
         BatchResult result = new BatchResult(1, 2, List.of(Responses.number(3), Responses.error(failure)));
         add("BatchResult", result, result.encode(), BatchResult::decode);
     }

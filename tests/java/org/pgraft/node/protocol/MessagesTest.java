@@ -28,17 +28,17 @@ import org.pgraft.database.requirements.LogicalSlots;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Cutover;
+import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.Finding;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.NewData;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
+import org.pgraft.database.rules.PreviousGeneration;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
-import org.pgraft.database.rules.Recovery;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Candidacy;
@@ -240,7 +240,7 @@ final class MessagesTest {
                                 new RollingRestart.Result(Set.of(id()), Set.of(id()), id())),
                         cutover(),
                         new Sites(Map.of(7, text(), 8, text()), Set.of(8), text(), flag()),
-                        new Recovery(number(), number() | 1, Map.of(id(), number()))),
+                        new PreviousGeneration(number(), number() | 1, Map.of(id(), number()))),
                 number(),
                 new Origin(
                         number() | 1,
@@ -261,7 +261,8 @@ final class MessagesTest {
                 any(Cutover.Phase.values()),
                 new Cutover.Roles(id(), id(), id(), Set.of(id())),
                 Set.of(id()),
-                List.of(new Finding(id(), any(Finding.Level.values()), text(), text(), any(Finding.Code.values()))),
+                List.of(new CutoverFinding(
+                        id(), any(CutoverFinding.Level.values()), text(), text(), any(CutoverFinding.Code.values()))),
                 number(),
                 data());
     }

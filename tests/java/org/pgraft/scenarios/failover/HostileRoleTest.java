@@ -40,8 +40,7 @@ final class HostileRoleTest extends ClusterTest {
     private static final String PASSWORD = "hidden_word";
 
     @RegisterExtension
-    static final PooledCluster CLUSTER =
-            new PooledCluster(Map.of("pgraft.standby_timeout", "5s"));
+    static final PooledCluster CLUSTER = new PooledCluster(Map.of("pgraft.standby_timeout", "5s"));
 
     private FailoverCluster cluster;
     private HostileRole mallory;
@@ -186,25 +185,24 @@ final class HostileRoleTest extends ClusterTest {
         receivers.end();
         TestNode primary = cluster.primary();
 
-            cluster.start(old);
-            cluster.awaitStreaming();
-            assertTrue(old.logged("servers diverged at WAL location") > 0, "pg_rewind has run");
-            CompletableFuture<Output> seen = CompletableFuture.supplyAsync(() -> old.host()
-                    .run(
-                            "sh",
-                            "-c",
-                            "until grep -ahs 'user=.\\?copie[r]' /proc/[0-9]*/cmdline | grep -a pg_basebackup;"
-                                    + " do sleep 0.05; done"));
-            primary.rows("SELECT pgraft_reinit(?)", old.name());
-            assertTrue(seen.get().text().contains("--pgdata="), seen.get()::text);
-            assertFalse(seen.get().text().contains(PASSWORD), seen.get()::text);
-            Await.until(
-                    "the copy is in use",
-                    () -> old.logged("this server is a new copy of the primary") > 0
-                            && old.truth(
-                                    "SELECT state = 'streaming' FROM pgraft_failover_status() WHERE name = ?",
-                                    old.name()));
-            primary.rows("SELECT pgraft_failover_pause(), pgraft_failover_resume(), pgraft_snapshot()");
+        cluster.start(old);
+        cluster.awaitStreaming();
+        assertTrue(old.logged("servers diverged at WAL location") > 0, "pg_rewind has run");
+        CompletableFuture<Output> seen = CompletableFuture.supplyAsync(() -> old.host()
+                .run(
+                        "sh",
+                        "-c",
+                        "until grep -ahs 'user=.\\?copie[r]' /proc/[0-9]*/cmdline | grep -a pg_basebackup;"
+                                + " do sleep 0.05; done"));
+        primary.rows("SELECT pgraft_reinit(?)", old.name());
+        assertTrue(seen.get().text().contains("--pgdata="), seen.get()::text);
+        assertFalse(seen.get().text().contains(PASSWORD), seen.get()::text);
+        Await.until(
+                "the copy is in use",
+                () -> old.logged("this server is a new copy of the primary") > 0
+                        && old.truth(
+                                "SELECT state = 'streaming' FROM pgraft_failover_status() WHERE name = ?", old.name()));
+        primary.rows("SELECT pgraft_failover_pause(), pgraft_failover_resume(), pgraft_snapshot()");
         assertEquals(0, old.number("SELECT count(error) FROM pgraft_check_replication()"));
         assertEquals(0, old.logged(PASSWORD));
     }

@@ -50,9 +50,7 @@ final class MonitoringTest extends ClusterTest {
                 }
                 for (Panel panel : Panel.ofTheDashboard()) {
                     for (String query : panel.queries()) {
-                        Await.until(
-                                panel.title() + " has data: " + query,
-                                () -> prometheus.hasData(query));
+                        Await.until(panel.title() + " has data: " + query, () -> prometheus.hasData(query));
                     }
                 }
                 writing.awaitMore(1);

@@ -97,7 +97,7 @@ final class StoreDirectoryTest {
         new StoreMark(
                         1,
                         Condition.CLEAN,
-                        new Machine("another boot", "another mount"),
+                        new BootAndMount("another boot", "another mount"),
                         mark().bytes(),
                         mark().checksum())
                 .write(root);
@@ -111,7 +111,7 @@ final class StoreDirectoryTest {
         open();
         store.put("k", "v");
         store.close();
-        writeMark(Condition.OPEN, Machine.of(root));
+        writeMark(Condition.OPEN, BootAndMount.of(root));
         open();
 
         assertEquals(1, store.store.generation());
@@ -121,7 +121,9 @@ final class StoreDirectoryTest {
     @Test
     void when_the_system_crashed_then_the_store_is_rebuilt_from_the_snapshot() throws Exception {
         final Path snapshot = storeWithSnapshot();
-        writeMark(Condition.OPEN, new Machine("another boot", Machine.of(root).mount()));
+        writeMark(
+                Condition.OPEN,
+                new BootAndMount("another boot", BootAndMount.of(root).mount()));
         open(snapshot);
 
         assertEquals(2, store.store.generation());
@@ -135,7 +137,7 @@ final class StoreDirectoryTest {
     @Test
     void when_another_file_system_is_mounted_then_the_store_is_rebuilt() throws Exception {
         final Path snapshot = storeWithSnapshot();
-        writeMark(Condition.OPEN, new Machine(Machine.of(root).boot(), "another mount"));
+        writeMark(Condition.OPEN, new BootAndMount(BootAndMount.of(root).boot(), "another mount"));
         open(snapshot);
 
         assertEquals(new LogPosition(1, 0), store.store.position());
@@ -144,7 +146,7 @@ final class StoreDirectoryTest {
     @Test
     void when_kernel_and_mount_are_unknown_then_an_unclean_store_is_rebuilt() throws Exception {
         final Path snapshot = storeWithSnapshot();
-        writeMark(Condition.OPEN, new Machine("", ""));
+        writeMark(Condition.OPEN, new BootAndMount("", ""));
         open(snapshot);
 
         assertEquals(2, store.store.generation());
@@ -155,7 +157,9 @@ final class StoreDirectoryTest {
         open();
         store.put("k", "v");
         store.close();
-        writeMark(Condition.OPEN, new Machine("another boot", Machine.of(root).mount()));
+        writeMark(
+                Condition.OPEN,
+                new BootAndMount("another boot", BootAndMount.of(root).mount()));
         open();
 
         assertEquals(LogPosition.NONE, store.store.position());
@@ -231,7 +235,7 @@ final class StoreDirectoryTest {
         final Path snapshot = storeWithSnapshot();
         final Path data = root.resolve("1").resolve(Tables.DATA_FILE);
         Files.write(data, Arrays.copyOf(Files.readAllBytes(data), 8192));
-        writeMark(Condition.OPEN, Machine.of(root));
+        writeMark(Condition.OPEN, BootAndMount.of(root));
 
         assertThrows(StoreFailedException.class, () -> open(snapshot));
     }
@@ -239,7 +243,7 @@ final class StoreDirectoryTest {
     @Test
     void when_corruption_was_reported_then_the_store_is_rebuilt_and_the_report_is_deleted() throws Exception {
         final Path snapshot = storeWithSnapshot();
-        writeMark(Condition.OPEN, Machine.of(root));
+        writeMark(Condition.OPEN, BootAndMount.of(root));
         Files.createFile(root.resolve("suspect"));
         open(snapshot);
 
@@ -310,7 +314,7 @@ final class StoreDirectoryTest {
         return StoreMark.read(root).orElseThrow();
     }
 
-    private void writeMark(Condition condition, Machine machine) throws IOException {
+    private void writeMark(Condition condition, BootAndMount machine) throws IOException {
         new StoreMark(mark().generation(), condition, machine, 0, StoreMark.NO_CHECKSUM).write(root);
     }
 }

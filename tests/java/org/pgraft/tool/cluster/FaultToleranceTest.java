@@ -77,7 +77,7 @@ final class FaultToleranceTest {
     }
 
     private static FaultTolerance of(String durability, Machine... machines) {
-        List<Member> members = new ArrayList<>();
+        List<MemberStatus> members = new ArrayList<>();
 
         for (Machine machine : machines) {
             String name = "n" + (members.size() + 1);
@@ -91,7 +91,7 @@ final class FaultToleranceTest {
             row.put("behind", machine.behind());
             List.of("restart", "pause", "lacks", "unreached", "site", "site_state")
                     .forEach(column -> row.put(column, null));
-            members.add(new Member(new Row(row)));
+            members.add(new MemberStatus(new Row(row)));
         }
         return FaultTolerance.of(new Members(members));
     }

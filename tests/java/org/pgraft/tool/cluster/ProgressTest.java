@@ -20,11 +20,11 @@ import org.pgraft.tool.sql.Row;
 
 /** What a command shows and concludes while it waits for servers. */
 final class ProgressTest {
-    private static Member server(String name, String state, String detail) {
+    private static MemberStatus server(String name, String state, String detail) {
         Map<String, Object> row = new HashMap<>(Map.of("name", name, "role", "standby"));
         row.put("state", state);
         row.put("detail", detail);
-        return new Member(new Row(row));
+        return new MemberStatus(new Row(row));
     }
 
     private static Members inStates(String... states) {
@@ -46,7 +46,7 @@ final class ProgressTest {
     @Test
     void when_a_server_has_a_state_then_the_tool_understands_it() {
         for (ServerState state : ServerState.values()) {
-            Member member = server("n1", state.word(), null);
+            MemberStatus member = server("n1", state.word(), null);
             assertEquals(state.name(), member.state().name());
             assertEquals(state.works(), member.works(), state.name());
         }

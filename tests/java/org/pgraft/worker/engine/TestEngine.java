@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.pgraft.database.server.UnmanagedServer;
+import org.pgraft.database.localserver.UnmanagedServer;
 import org.pgraft.harness.Ports;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.server.UnmanagedServer;
+import org.pgraft.database.localserver.UnmanagedServer;
 import org.pgraft.node.settings.MetricsSettings;
 import org.pgraft.node.settings.Reload;
 import org.pgraft.node.settings.TestSettings;

@@ -1,0 +1,328 @@
+package org.pgraft.database.failover;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import org.pgraft.database.condition.Activity;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.condition.HandOverWait;
+import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.localserver.PostgresServer.Action;
+import org.pgraft.database.rules.Desired;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.Promotion;
+import org.pgraft.database.rules.ReplacedFiles;
+import org.pgraft.database.rules.ServerDecision;
+import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.rules.SlotValidity;
+import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.postgres.WalEnd;
+
+/**
+ * Controls the local server. {@link ServerDecision} decides what the server shall become. This class delays the action
+ * until its conditions are met: the files are prepared, a loss of commits is recorded, and the leader allows a restart.
+ *
+ * <p>Not thread-safe; the thread of {@link FailoverService}.
+ */
+final class ServerControl {
+    /**
+     * Application name of connections that copy data. No member has it, so they never count as standbys. See
+     * {@code sessions.c}.
+     */
+    private static final String COPY_NAME = "pgraft copy";
+
+    private final int self;
+    private final FailoverSettings settings;
+    private final PostgresServer server;
+    private final Rebuild rebuild;
+    private final RestoreWatch restores;
+    private final PrimaryHost primaryHost;
+    private final HandOver handOver;
+    private final FailoverReporter reporter;
+    private final ServerDecision decision;
+    private final BooleanSupplier mayRestart;
+    private final BooleanSupplier isBehind;
+    private final LongSupplier keptBytes;
+    private final Consumer<FailoverState> propose;
+    private final BootClock clock;
+
+    private Desired desired = new Desired(0, Desired.Action.NONE, Activity.STARTING);
+    private boolean needsRestart;
+
+    /**
+     * @param self id of this node
+     * @param mayRestart whether the leader's last answer allows this server to restart
+     * @param isBehind whether the replay of this server is too far behind for a change of the primary
+     * @param keptBytes how much WAL the primary keeps for a standby; negative for no limit
+     * @param propose proposes the next replicated state, unless another proposal is open
+     */
+    ServerControl(
+            int self,
+            FailoverSettings settings,
+            MachineAccess local,
+            PrimaryHost primaryHost,
+            HandOver handOver,
+            FailoverReporter reporter,
+            ServerDecision decision,
+            BooleanSupplier mayRestart,
+            BooleanSupplier isBehind,
+            LongSupplier keptBytes,
+            Consumer<FailoverState> propose,
+            BootClock clock) {
+        this.self = self;
+        this.settings = settings;
+        this.server = local.postgres();
+        this.rebuild = local.rebuild();
+        this.restores = local.restores();
+        this.primaryHost = primaryHost;
+        this.handOver = handOver;
+        this.reporter = reporter;
+        this.decision = decision;
+        this.mayRestart = mayRestart;
+        this.isBehind = isBehind;
+        this.keptBytes = keptBytes;
+        this.propose = propose;
+        this.clock = clock;
+    }
+
+    /** The last decision. */
+    Desired desired() {
+        return desired;
+    }
+
+    /** Adds what a handover waits for. */
+    Condition explain(Condition condition) {
+        if (!condition.equals(Activity.HANDING_OVER.condition())) {
+            return condition;
+        }
+        return (handOver.waitsFor() == HandOverWait.NONE ? server.handOverWait() : handOver.waitsFor()).condition();
+    }
+
+    /** Whether the server is prepared for a restart, and asks the leader for its turn. */
+    boolean needsRestart() {
+        return needsRestart;
+    }
+
+    /** The server no longer asks for a restart, unless the next {@link #apply} needs one. */
+    void withdrawRestart() {
+        needsRestart = false;
+    }
+
+    /**
+     * Decides what the server shall do, and passes the action to it.
+     *
+     * @param state the replicated state
+     * @param current the same state, without the order for a copy that this server has finished
+     * @param seen the leader's last answer
+     * @param planned whether a {@link PlannedRestarts planned restart} is due
+     */
+    void apply(
+            ServerReport own,
+            FailoverState state,
+            FailoverState current,
+            LeaderView seen,
+            boolean planned,
+            CutoverService.Wish wish) {
+        server.maintenance().analyzing(wish.analyzing());
+        if (wish.waiting().isPresent()) {
+            awaitNewData(own, wish);
+            return;
+        }
+        final boolean correct = isHistoryCorrect(own, state, seen);
+        server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
+        server.firstValidSlots(SlotValidity.firstValid(state), SlotValidity.firstValidLocal(state, self));
+        SlotValidity.notice(state, own).ifPresent(propose);
+        final boolean lacksWal = server.received() < seen.oldest();
+        final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);
+        final Desired next =
+                decision.next(current, own, lacksWal && !own.upstream().receiving() && !kept);
+        decide(next);
+        final boolean proceeds = correct && !awaitsFiles(next, state) && isLossCounted(current, own);
+        final boolean stays = own.role() == Role.PRIMARY && next.action() == Desired.Action.NONE;
+        final boolean frozen = stays && state.orders().cutover().phase().isFrozen() && !server.isStopping();
+        final boolean inPlace =
+                frozen ? handOver.forCutover(state, seen.servers().keySet()) : planned && stays;
+        final Action action = !proceeds
+                ? Action.FENCE
+                : inPlace ? Action.HAND_OVER : frozen ? Action.NONE : action(next, state, current, own, lacksWal);
+        final boolean supplied = proceeds && awaitsStream(next, state, own) && (lacksWal || risksWal(own, seen, state));
+        rebuild.supplyWal(
+                supplied ? source(current) : "",
+                new Rebuild.WalNeed(current, primaryHost.slot(), own.end().position(), seen.oldest()));
+        server.maintenance().restart(inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true)));
+        final boolean restart = server.problem().needsRestart() && restartInTurn(true);
+        final String upstream =
+                primaryHost.connection(current.address(), own.upstream().receiving());
+        final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
+        server.catchUp(HandOver.successors(current).contains(self) && isBehind.getAsBoolean());
+        server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
+    }
+
+    private void decide(Desired next) {
+        if (!next.equals(desired)) {
+            reporter.next(next);
+            desired = next;
+        }
+    }
+
+    /** Whether the primary could soon remove WAL that the server needs. With less lag, it had better stream. */
+    private boolean risksWal(ServerReport own, LeaderView seen, FailoverState state) {
+        final LeaderView.Server primary = seen.servers().get(state.primary());
+        final long kept = keptBytes.getAsLong();
+        return primary != null && kept >= 0 && primary.end() - own.end().position() > kept / 4;
+    }
+
+    /** Whether the server continues with its present files, and streams when it has replayed its own WAL. */
+    private boolean awaitsStream(Desired next, FailoverState state, ServerReport own) {
+        return (next.activity() == Activity.REPLAYING || next.action() == Desired.Action.FOLLOW)
+                && !state.orders().copies().contains(self)
+                && !server.isDelayed()
+                && state.isCopy(own)
+                && state.contains(own);
+    }
+
+    /** The server can neither follow nor copy the primary before it has restarted with other files. */
+    private void awaitNewData(ServerReport own, CutoverService.Wish wish) {
+        decide(wish.waiting().orElseThrow());
+        final boolean restart = switch (wish.restart()) {
+            case NO -> desired.action() == Desired.Action.RECOVER && restartInTurn(isRecoveryDue());
+            case IN_TURN -> restartInTurn(true);
+            case NOW -> true;
+        };
+        final Action waits = desired.action() == Desired.Action.NONE ? Action.NONE : Action.FENCE;
+        server.maintenance().restart(restart);
+        server.apply(desired.promised(), restart && own.role() == Role.FAILED ? Action.RESTART : waits, "");
+    }
+
+    /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */
+    private boolean awaitsFiles(Desired next, FailoverState state) {
+        final boolean replaced = next.action() == Desired.Action.COPY || next.action() == Desired.Action.REWIND;
+        return replaced
+                && !server.missingFile().isEmpty()
+                && !state.orders().copies().contains(self);
+    }
+
+    /**
+     * If an outdated server has won an election, the state must record that before other servers remove WAL that it
+     * lacks.
+     */
+    private boolean isHistoryCorrect(ServerReport own, FailoverState state, LeaderView seen) {
+        final Optional<FailoverState> correction = restores.learn(own, state, seen);
+        correction.ifPresent(propose);
+        return correction.isEmpty() || state.primary() == self;
+    }
+
+    /**
+     * The commits that a failover has lost are counted before they are removed. An outdated server no longer has all of
+     * them.
+     */
+    private boolean isLossCounted(FailoverState current, ServerReport own) {
+        final Optional<Promotion> lossy = current.uncounted(own);
+        lossy.ifPresent(next -> (own.outdated()
+                        ? OptionalLong.of(Promotion.UNCOUNTABLE)
+                        : rebuild.lostCommits(next.start(), own.end()))
+                .ifPresent(commits -> propose.accept(current.withLostCommits(next.epoch(), commits))));
+        return lossy.isEmpty();
+    }
+
+    private String source(FailoverState current) {
+        return primaryHost.withRole(settings.connection(current.address(), COPY_NAME));
+    }
+
+    /** The server can have changed since the leader has accepted an order to delete its files. */
+    private boolean copy(FailoverState current, ServerReport own) {
+        final Optional<WalEnd> end = ReplacedFiles.end(current, own);
+        if (!current.orders().deletions().contains(self)
+                || end.filter(known -> ReplacedFiles.mayDelete(current, known)).isEmpty()) {
+            return rebuild.copy(source(current), end, current);
+        }
+        // A standby can still receive WAL until its restart.
+        final WalEnd last = current.contains(own) ? new WalEnd(current.epoch(), Long.MAX_VALUE) : end.orElseThrow();
+        return rebuild.makeRoom(source(current), last, current);
+    }
+
+    /** @param lacksWal whether the primary has removed the WAL that the server needs next */
+    private Action action(
+            Desired next, FailoverState state, FailoverState current, ServerReport own, boolean lacksWal) {
+        return switch (next.action()) {
+            // Clients that look for this cluster must not find other data.
+            case NONE -> {
+                if (own.role() == Role.PRIMARY && server.isStopping() && !server.isStopDelayed()) {
+                    yield handOver.forShutdown(current);
+                }
+                handOver.cancel();
+                yield next.needsOperator() ? Action.FENCE : Action.NONE;
+            }
+            case WAIT_DIVERGED -> Action.FENCE;
+            case INSPECT -> Action.INSPECT;
+            case FOLLOW -> {
+                // The mark of the new copy must remain until the order to copy is removed. Otherwise the server copies
+                // again. The primary also sends messages before it finds that it lacks the requested WAL.
+                if (own.upstream().receiving()
+                        && !lacksWal
+                        && own.promotable()
+                        && !state.orders().copies().contains(self)) {
+                    rebuild.following(current);
+                }
+                // Each request for WAL that the primary has removed is an error in the logs of both servers.
+                yield lacksWal && hasRebuildFailed() ? Action.NONE : Action.FOLLOW;
+            }
+            // Otherwise a later start would replace the data of the primary.
+            case PROMOTE ->
+                server.maintenance().isConfigured() && rebuild.cancel() && restores.preparePromotion(state.epoch())
+                        ? Action.PROMOTE
+                        : Action.NONE;
+            case DEMOTE -> {
+                // A server that hangs does not restart, and its sessions would wait for the lease in vain.
+                server.giveUpLease(clock.nanos());
+                yield Action.RESTART;
+            }
+            // The restart that ends a switchover would never begin.
+            case HAND_OVER -> own.serving().fault().allowsReads() ? handOver.forSwitchover(current) : Action.NONE;
+            case REWIND ->
+                restartInTurn(rebuild.rewind(source(current), own.end(), current)) ? Action.RESTART : Action.FENCE;
+            case COPY -> {
+                final boolean restart = restartInTurn(copy(current, own));
+                yield restart
+                        ? Action.RESTART
+                        : current.isCopy(own) && current.contains(own) ? Action.NONE : Action.FENCE;
+            }
+            case RECOVER -> {
+                // As for FOLLOW. Later, the order can be repeated.
+                if (!state.orders().copies().contains(self)) {
+                    rebuild.cancel();
+                }
+                yield restartInTurn(isRecoveryDue()) ? Action.RESTART : Action.FENCE;
+            }
+        };
+    }
+
+    /**
+     * The engine restarts with the server, and a majority of the engines must run. So the leader decides when a server
+     * restarts.
+     */
+    private boolean restartInTurn(boolean prepared) {
+        needsRestart = prepared;
+        return prepared && mayRestart.getAsBoolean();
+    }
+
+    private boolean hasRebuildFailed() {
+        return rebuild.progress()
+                .filter(found -> found.state() == ServerState.FAILED)
+                .isPresent();
+    }
+
+    private boolean isRecoveryDue() {
+        return server.failedRecovery()
+                .filter(failed -> failed.isDue(clock.nanos()))
+                .isPresent();
+    }
+}

@@ -1,0 +1,46 @@
+package org.pgraft.database.failover;
+
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.RestartDecision;
+
+/**
+ * Decides whether a shutdown of this server would end the majority of a cluster that works. It then waits for up to
+ * {@code pgraft.stop_wait}. Without a primary, waiting would not help.
+ *
+ * <p>Not thread-safe; the thread of {@link FailoverService}.
+ */
+final class StopGuard {
+    /** The last decision lasts through a change of the leader or the primary. */
+    private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    /** Members that have waited for the same one stop in turn. The first has stopped after this time. */
+    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private long servedNanos;
+    private long neededNanos;
+    private long untilNanos;
+
+    /**
+     * Returns until when a shutdown waits, unless a later call extends that.
+     *
+     * @param answered whether {@code seen} is a recent answer of the leader
+     */
+    long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
+        final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
+        if (answered && seen.served()) {
+            servedNanos = now;
+            if (voters.contains(self) && !RestartDecision.canSpare(self, voters, seen)) {
+                neededNanos = now;
+                untilNanos = now + VALID_NANOS + turn;
+            } else {
+                untilNanos = Math.min(untilNanos, neededNanos + turn);
+            }
+        } else if (now < untilNanos) {
+            // The member before this one can have been the primary or the leader. The election needs this one.
+            untilNanos = servedNanos + VALID_NANOS + turn;
+        }
+        return untilNanos;
+    }
+}

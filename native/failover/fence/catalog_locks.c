@@ -1,0 +1,158 @@
+/*
+ * catalog_locks.c
+ *	  Ends the sessions of applications that keep the program pgraft from reading the catalog.
+ *
+ * Any role can lock any table or view exclusively, because statements such as CREATE RULE
+ * check privileges after the lock.  The owner of a database can also use VACUUM FULL.  A
+ * request that only waits for the lock has the same effect, because readers wait behind it.
+ *
+ * The program reads no tables of users in the database postgres, and a login reads only
+ * shared catalogs before its authentication.  So locks on the tables of an application never
+ * end its sessions.
+ *
+ * Threads: a session during its login; the worker's main thread for pgraft_catalog_locks_round().
+ * Locks: those of the lock manager, only while such a process waits.
+ */
+#include "prelude.h"
+
+/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
+#undef ENABLE_GSS
+
+#include <signal.h>
+
+#include "libpq/auth.h"
+#include "utils/acl.h"
+#include "utils/array.h"
+#include "utils/fmgrprotos.h"
+#include "utils/timestamp.h"
+#include "utils/wait_event.h"
+
+#include "shmem/shared.h"
+#include "failover/fence/catalog_locks.h"
+
+#define PATIENCE_MS 1000
+
+/* The last client that was authenticated in an entry of the array of processes. */
+typedef struct Client
+{
+	int pid;
+	bool superuser;
+	bool command; /* of the program pgraft, as a superuser in the database postgres */
+} Client;
+
+/* In shared memory. */
+static volatile Client *clients = NULL;
+
+static shmem_request_hook_type previous_request = NULL;
+static shmem_startup_hook_type previous_startup = NULL;
+static ClientAuthentication_hook_type previous_authentication = NULL;
+
+static void
+request_clients(void)
+{
+	if (previous_request)
+		previous_request();
+	RequestAddinShmemSpace(MaxBackends * sizeof(Client));
+}
+
+static void
+create_clients(void)
+{
+	void *memory;
+	bool found;
+
+	if (previous_startup)
+		previous_startup();
+	memory = ShmemInitStruct("pgraft clients", MaxBackends * sizeof(Client), &found);
+	if (!found)
+		memset(memory, 0, MaxBackends * sizeof(Client));
+	clients = memory;
+}
+
+static void
+record_client(Port *port, int status)
+{
+	volatile Client *client = &clients[PGRAFT_MY_PROCNO];
+
+	if (previous_authentication)
+		previous_authentication(port, status);
+	if (status != STATUS_OK)
+		return;
+	client->superuser = superuser_arg(get_role_oid(port->user_name, true));
+	client->command = client->superuser && strcmp(port->database_name, "postgres") == 0 &&
+					  port->application_name != NULL && strcmp(port->application_name, "pgraft") == 0;
+	/* The worker reads this first. */
+	PGRAFT_WRITE(client->pid, MyProcPid);
+}
+
+/* Called while the library is preloaded. */
+void
+pgraft_catalog_locks_install(void)
+{
+	previous_request = shmem_request_hook;
+	shmem_request_hook = request_clients;
+	previous_startup = shmem_startup_hook;
+	shmem_startup_hook = create_clients;
+	previous_authentication = ClientAuthentication_hook;
+	ClientAuthentication_hook = record_client;
+}
+
+/* Whether a process has waited too long for a lock that conflicts with no reader and no writer. */
+static bool
+is_locked_out(PGPROC *process)
+{
+	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&process->waitStart);
+
+	return since != 0 && PGRAFT_WAIT_EVENT(process) == (PG_WAIT_LOCK | LOCKTAG_RELATION) &&
+		   process->waitLockMode <= RowExclusiveLock &&
+		   TimestampDifferenceExceeds(since, GetCurrentTimestamp(), PATIENCE_MS);
+}
+
+static void
+end_if_application(int pid)
+{
+	static int reported = 0;
+
+	for (int i = 0; i < MaxBackends; i++)
+	{
+		if (PGRAFT_READ(clients[i].pid) != pid || ProcGlobal->allProcs[i].pid != pid || clients[i].superuser)
+			continue;
+		if (kill(pid, SIGTERM) == 0 && pid != reported)
+			ereport(LOG, (errmsg("terminating process %d, because it locks the catalog", pid),
+						  errdetail("A login or a command of pgraft waits for this lock.")));
+		reported = pid;
+	}
+}
+
+static void
+end_blockers(int waiter)
+{
+	ArrayType *blockers = DatumGetArrayTypeP(DirectFunctionCall1(pg_blocking_pids, Int32GetDatum(waiter)));
+	const int32 *pids = (const int32 *) ARR_DATA_PTR(blockers);
+
+	/* 0 stands for a prepared transaction. */
+	for (int i = 0; i < ArrayGetNItems(ARR_NDIM(blockers), ARR_DIMS(blockers)); i++)
+		if (pids[i] != 0)
+			end_if_application(pids[i]);
+}
+
+/* Called in each round of the worker.  The first processes are those of clients. */
+void
+pgraft_catalog_locks_round(void)
+{
+	static int next = 0;
+
+	/* The search for blockers stops all lock requests, so the waiting processes take turns. */
+	for (int left = MaxConnections; left > 0; left--)
+	{
+		PGPROC *process = &ProcGlobal->allProcs[next];
+		const volatile Client *client = &clients[next];
+
+		next = (next + 1) % MaxConnections;
+		if (is_locked_out(process) && (PGRAFT_READ(client->pid) != process->pid || client->command))
+		{
+			end_blockers(process->pid);
+			return;
+		}
+	}
+}
