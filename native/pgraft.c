@@ -92,7 +92,7 @@ _PG_init(void)
 	pgraft_login_install();
 	if (pgraft_failover_enabled)
 	{
-		pgraft_role_repair_install();
+		pgraft_member_roles_install();
 		pgraft_reserved_worker_install();
 		pgraft_catalog_locks_install();
 		pgraft_database_owner_install();

@@ -50,7 +50,6 @@
 #include "failover/wal/spare_segments.h"
 #include "failover/wal/timeline.h"
 #include "failover/wal/unused_slots.h"
-#include "failover/user_data.h"
 #include "shmem/shared.h"
 
 /* What a server promises until there is a primary; see FailoverState.java. */
@@ -373,6 +372,21 @@ update_readable(PgraftFailover *failover, bool standby, int64 promised, PgraftFa
 }
 
 /*
+ * The engine looks for user data with queries (UserDataCheck.java).  If all WAL was replayed,
+ * but the server cannot be read, a crash has ended a transaction with many subtransactions.
+ * Only users have such transactions.
+ */
+static void
+inspect_unreadable(PgraftFailover *failover, int64 promised)
+{
+	if (failover->user_data != PGRAFT_USER_DATA_UNKNOWN || HotStandbyActive() || !failover->promotable ||
+		failover->kept_promise < promised)
+		return;
+	ereport(LOG, (errmsg("this server has user data: its last transactions had many subtransactions")));
+	failover->user_data = PGRAFT_USER_DATA_PRESENT;
+}
+
+/*
  * Recovery has failed.  The startup process can hold any lock, so this does little.
  * The WAL receiver must end, because the server no longer counts for commits.
  */
@@ -500,10 +514,8 @@ pgraft_server_round(void)
 	if (!standby || action == PGRAFT_FAILOVER_PROMOTE)
 		pgraft_logical_slots_invalidate();
 	update_readable(failover, standby, promised, action);
-	if (action == PGRAFT_FAILOVER_INSPECT && HotStandbyActive())
-		pgraft_user_data_check();
-	else if (action == PGRAFT_FAILOVER_INSPECT && failover->promotable && failover->kept_promise >= promised)
-		pgraft_user_data_assume();
+	if (action == PGRAFT_FAILOVER_INSPECT)
+		inspect_unreadable(failover, promised);
 	/* Until the slots of new members exist, these cannot stream. */
 	if (pgraft_slots_peers_changed())
 		slots_due = 0;

@@ -6,7 +6,7 @@
  * database, or end the process.  So this only links it, with the libraries that it needs.
  * PostgreSQL does not export its search for the file; its manual describes the rules.
  *
- * Threads: that of the process of database_check.c.  Locks: none.
+ * Threads: that of the process of query.c.  Locks: none.
  */
 #include "prelude.h"
 

@@ -15,16 +15,35 @@
 
 #define PGRAFT_STATUS_COLUMNS_SIZE 256
 
-/* The last result of pgraft_doctor(), also without failover; see query/doctor.c. */
-typedef struct PgraftDoctor
+/* For what the engine runs queries, also without failover; see query/query.c. */
+typedef enum PgraftQueryPurpose
 {
-	int64 wanted;	  /* set by the engine, cleared by the worker */
-	int64 checked_ms; /* Unix time; 0: unknown, or the rest is being written */
-	int64 problems;
-	char findings[16384]; /* a line for each row, with tabs between the columns */
-} PgraftDoctor;
+	PGRAFT_QUERY_REQUIREMENTS = 0,
+	PGRAFT_QUERY_USER_DATA = 1,
+	PGRAFT_QUERY_DOCTOR = 2,
+	PGRAFT_QUERY_ROLES = 3
+} PgraftQueryPurpose;
 
-/* The search for missing locales and libraries; see query/database_check.c. */
+#define PGRAFT_QUERIES 4
+
+/* The last query for one purpose. */
+typedef struct PgraftQuery
+{
+	/* Written by the engine. */
+	int64 started; /* incremented when the next fields describe another query */
+	int64 awaited; /* a session or an election waits for the result */
+	int64 lock_timeout_ms;
+	int64 oid; /* of the database; 0: use its name */
+	char database[64];
+	char text[8192];
+
+	/* Written by the worker, and by the process that runs the query. */
+	int64 finished;
+	char error[256];   /* empty: the rows are complete */
+	char rows[131072]; /* a line for each row, with tabs between the columns */
+} PgraftQuery;
+
+/* The search for missing locales and libraries; see sql/check_databases.c. */
 typedef struct PgraftDatabaseCheck
 {
 	/* Written by sessions that want a new result. */
@@ -33,15 +52,6 @@ typedef struct PgraftDatabaseCheck
 	/* Written by the engine. */
 	int64 finished_requests;
 	int64 changed_ns; /* BOOTTIME of the last change of the results */
-	int64 steps;	  /* incremented when the next three fields describe a step */
-	int64 oid;		  /* of the database; 0: use its name */
-	char database[64];
-	char query[8192];
-
-	/* Written by the worker, and by the process that takes the step. */
-	int64 finished_steps;
-	char error[256]; /* empty: the rows are complete */
-	char rows[131072];
 } PgraftDatabaseCheck;
 
 /* Reloads and planned restarts; see failover/restart/maintenance.c. */
@@ -265,7 +275,7 @@ typedef struct PgraftFailover
 							 * 0: unknown */
 	int64 archiving_failed; /* primary: the archiver makes no progress */
 	int64 receiving;		/* standby: has heard from the primary a moment ago */
-	int64 user_data;		/* a PgraftUserData */
+	int64 user_data;		/* a PgraftUserData; also written by the engine, on the same thread */
 	int64 quorum_applied;	/* generation by which all processes count */
 	int64 quorum_since;		/* end of the WAL at that time */
 	int64 problem;			/* a PgraftServerProblem */
@@ -310,9 +320,8 @@ typedef struct PgraftFailover
 	/* BOOTTIME of the reload whose TLS files PostgreSQL uses; 0: the start.  See tls_reload.c. */
 	int64 tls_reload_ns;
 
-	/* BOOTTIME of the last change of a role, and of the start of the last complete repair; see member_roles.c. */
+	/* BOOTTIME of the last change of a role; see member_roles.c. */
 	int64 roles_changed_ns;
-	int64 roles_checked_ns;
 
 	/* Written by the worker: the background workers that serve no parallel query; see reserved_worker.c. */
 	int64 other_workers;
@@ -329,7 +338,7 @@ typedef struct PgraftFailover
 	int64 first_valid_local_slot;	  /* the same for slots without the option failover */
 
 	PgraftBuffers buffers;
-	PgraftDoctor doctor;
+	PgraftQuery queries[PGRAFT_QUERIES];
 	PgraftDatabaseCheck database_check;
 	PgraftMaintenance maintenance;
 	PgraftMembership membership;

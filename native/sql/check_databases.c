@@ -2,7 +2,7 @@
  * check_databases.c
  *	  SQL function that lets servers look for missing locales and libraries now.
  *
- * They also do that regularly; see query/database_check.c.  The results are part of
+ * They also do that regularly; see DatabaseChecks.java.  The results are part of
  * their reports to the leader.
  */
 #include "prelude.h"

@@ -18,7 +18,7 @@
 
 #include "shmem/status.h"
 #include "sql/rows.h"
-#include "query/doctor.h"
+#include "query/query.h"
 
 PG_FUNCTION_INFO_V1(pgraft_doctor);
 
@@ -114,7 +114,7 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 	ErrorData *volatile error = NULL;
 
 	/* That process has little time for all checks.  Exceeding this lower limit is only a note. */
-	const volatile int limit = pgraft_is_doctor_worker ? 1 : seconds;
+	const volatile int limit = pgraft_is_query_worker ? 1 : seconds;
 
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
@@ -136,7 +136,7 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 		return;
 	if (timed_out)
 		emit(fcinfo, own_name, psprintf("%s: checking %s took longer than %d s", own_name, subject, limit),
-			 pgraft_is_doctor_worker ? NULL : "The machine or the network may be overloaded.", NULL, NULL);
+			 pgraft_is_query_worker ? NULL : "The machine or the network may be overloaded.", NULL, NULL);
 	else if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ReThrowError(error);
 	else

@@ -48,9 +48,8 @@
 #include "failover/fence/catalog_locks.h"
 #include "worker/crash_exit.h"
 #include "worker/data_directory.h"
-#include "query/database_check.h"
+#include "query/query.h"
 #include "worker/disk_reserve.h"
-#include "query/doctor.h"
 #include "worker/engine_settings.h"
 #include "worker/jvm.h"
 #include "probe/log_progress.h"
@@ -60,7 +59,6 @@
 #include "worker/protect_buffers.h"
 #include "query/reserved_worker.h"
 #include "worker/restart_backoff.h"
-#include "failover/fence/member_roles.h"
 #include "failover/background/signals.h"
 #include "worker/worker.h"
 
@@ -358,9 +356,7 @@ serve(void)
 			pgraft_reserved_worker_round();
 			pgraft_checkpoint_round();
 		}
-		pgraft_role_repair_start_if_due();
-		pgraft_doctor_start_if_wanted();
-		urgent |= pgraft_database_check_round();
+		urgent |= pgraft_query_round();
 		trim_memory(&trim_due);
 		pgraft_disk_reserve_keep();
 		MemoryContextReset(CurrentMemoryContext);

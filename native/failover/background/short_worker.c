@@ -1,17 +1,14 @@
 /*
  * short_worker.c
- *	  Background workers that use a database for a moment, because the engine cannot run SQL.
+ *	  Background workers that run for a moment, such as those for queries and checkpoints.
  *
  * Threads: the main thread of the process that starts them.  Locks: BackgroundWorkerLock for that.
  */
 #include "prelude.h"
 
-#include "tcop/tcopprot.h"
-#include "utils/timeout.h"
-
 #include "failover/background/short_worker.h"
 
-/* Returns false if all of max_worker_processes are in use.  "handle" can be NULL. */
+/* Returns false if all of max_worker_processes are in use. */
 bool
 pgraft_short_worker_start(const char *name, const char *function, Datum argument, BackgroundWorkerHandle **handle)
 {
@@ -25,21 +22,4 @@ pgraft_short_worker_start(const char *name, const char *function, Datum argument
 	strlcpy(worker.bgw_type, name, sizeof(worker.bgw_type));
 	strlcpy(worker.bgw_function_name, function, sizeof(worker.bgw_function_name));
 	return RegisterDynamicBackgroundWorker(&worker, handle);
-}
-
-static void
-end_process(void)
-{
-	InterruptPending = true;
-	ProcDiePending = true;
-	SetLatch(MyLatch);
-}
-
-/* Called first in the new process.  Limits its lifetime. */
-void
-pgraft_short_worker_begin(void)
-{
-	pqsignal(SIGTERM, die);
-	BackgroundWorkerUnblockSignals();
-	enable_timeout_after(RegisterTimeout(USER_TIMEOUT, end_process), PGRAFT_SHORT_WORKER_MS);
 }

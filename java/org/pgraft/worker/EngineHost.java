@@ -264,6 +264,7 @@ final class EngineHost {
         }
         pauses.roundStarted(now);
         failover.check(now);
+        failover.queries().tick(settings, now, System.currentTimeMillis());
         final PgraftTick seen = checkIsDue(now) ? checkEngine(now) : PgraftTick.CONTINUE;
         if (seen == PgraftTick.CONTINUE && started && engine.failure().isEmpty()) {
             slots.takeReady(handler);
@@ -448,6 +449,7 @@ final class EngineHost {
         }
         ServerLog.instance().setThreshold(settings.logLevel());
         roles.reload(settings);
+        failover.queries().doctor().reloaded();
         certificates.read(settings);
         failover.preloads(ServerValues.preloads(settings));
         final Reload reload = new Reload();

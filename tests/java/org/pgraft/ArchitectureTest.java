@@ -54,6 +54,7 @@ final class ArchitectureTest {
             "consensus.ratis.storage",
             "consensus.ratis.transport",
             "consensus.ratis",
+            "database.query",
             "database.requirements",
             "database.condition",
             "database.prewarm",

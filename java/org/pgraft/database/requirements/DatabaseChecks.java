@@ -9,6 +9,9 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.pgraft.database.query.QueryRunner;
+import org.pgraft.database.query.QueryRunner.Query;
+import org.pgraft.database.query.QueryRunner.Result;
 import org.pgraft.shared.postgres.Missing;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.Requirements;
@@ -37,35 +40,12 @@ public final class DatabaseChecks {
     /** One pass can fail because a database was dropped, or because of a short lock. */
     private static final int FAILED_PASSES_MAX = 3;
 
-    /**
-     * A query of {@link Requirements} in a database.
-     *
-     * @param oid of the database; 0 to use its name
-     */
-    public record Step(long oid, String database, String query) {}
-
-    /**
-     * The result of a step.
-     *
-     * @param rows the {@link TestedRow}s that have failed or have an OID
-     * @param error why rows are missing; empty if they are complete
-     */
-    public record Result(String rows, String error) {}
-
-    /** Takes one step at a time, without blocking. */
-    public interface Runner {
-        void start(Step step);
-
-        /** Empty while the step runs. */
-        Optional<Result> result();
-    }
-
-    private final Runner runner;
+    private final QueryRunner runner;
     private final KnownMissing known;
-    private final Queue<Step> steps = new ArrayDeque<>();
+    private final Queue<Query> steps = new ArrayDeque<>();
     private Preloads preloads = Preloads.NONE;
     private Preloads examinedPreloads = Preloads.NONE;
-    private Step running;
+    private Query running;
     private int usualDatabase;
     private int attempts;
     private int databases;
@@ -77,7 +57,7 @@ public final class DatabaseChecks {
     private volatile String unchecked = "";
 
     /** @param file keeps the results across restarts */
-    public DatabaseChecks(Runner runner, Path file) {
+    public DatabaseChecks(QueryRunner runner, Path file) {
         this.runner = runner;
         this.known = new KnownMissing(file);
     }
@@ -141,11 +121,16 @@ public final class DatabaseChecks {
 
     private void addLogins() {
         attempts++;
-        steps.add(new Step(LOGINS, USUAL_DATABASES.get(usualDatabase), Requirements.OF_LOGINS));
+        addStep(LOGINS, USUAL_DATABASES.get(usualDatabase), Requirements.OF_LOGINS);
+    }
+
+    /** Its result has the {@link TestedRow}s that have failed or have an OID. */
+    private void addStep(long oid, String database, String query) {
+        steps.add(new Query(oid, database, query, QueryRunner.BRIEF_LOCK_MILLIS));
     }
 
     private void finishStep(Result result) {
-        final List<TestedRow> rows = TestedRow.parse(result.rows());
+        final List<TestedRow> rows = TestedRow.parse(result.lines());
         if (running.oid() == LOGINS && rows.isEmpty() && attempts < USUAL_DATABASES.size()) {
             usualDatabase = (usualDatabase + 1) % USUAL_DATABASES.size();
             addLogins();
@@ -180,7 +165,7 @@ public final class DatabaseChecks {
         logins.stream().filter(TestedRow::hasFailed).forEach(row -> seen.add(row.oid()));
         for (TestedRow row : logins) {
             if (seen.add(row.oid())) {
-                steps.add(new Step(row.oid(), row.result().database(), Requirements.ofDatabase(preloads)));
+                addStep(row.oid(), row.result().database(), Requirements.ofDatabase(preloads));
             }
         }
         databases = steps.size();

@@ -5,7 +5,7 @@ import org.pgraft.shared.postgres.Missing;
 
 /**
  * A row of {@link Requirements} with the result of its test. As text, it is a line with tabs between the first five
- * columns and the error; see {@code native/query/database_check.c}. Immutable.
+ * columns and the error; see {@code native/query/query.c}. Immutable.
  *
  * @param result its error is empty if the test has passed
  */

@@ -93,7 +93,7 @@ final class EngineMetrics extends Collector {
                 metrics,
                 "pgraft_doctor_problems",
                 "Problems that pgraft_doctor() has found on this server; NaN if unknown.",
-                failover.doctor()
+                failover.queries().doctor()
                         .poll(System.currentTimeMillis())
                         .map(result -> (double) result.problems())
                         .orElse(Double.NaN));

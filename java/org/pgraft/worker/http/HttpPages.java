@@ -90,7 +90,7 @@ public final class HttpPages implements AutoCloseable {
                             connectionsMax()),
                     new EngineMetrics(engine, failover, poolers, certificates, clock, () -> settingsRefused),
                     this::health,
-                    new StatusData(engine, poolers, failover.doctor())::json,
+                    new StatusData(engine, poolers, failover.queries().doctor())::json,
                     engine.latencies());
             sharedStatus.metrics(
                     PgraftMetricsState.SERVING, (certificate == null ? "http://" : "https://") + where + "/metrics");

@@ -18,7 +18,7 @@ import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.shared.cluster.Survival;
 import org.pgraft.worker.engine.Engine;
-import org.pgraft.worker.shmem.DoctorPage;
+import org.pgraft.database.query.DoctorQuery;
 import org.pgraft.worker.shmem.PoolerPage;
 import org.pgraft.worker.shmem.PoolerPage.Pooler;
 
@@ -28,7 +28,7 @@ import org.pgraft.worker.shmem.PoolerPage.Pooler;
  *
  * <p>Threads: those of the metrics server.
  */
-record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
+record StatusData(Engine engine, PoolerPage poolers, DoctorQuery doctor) {
     /** How long a reader waits for the leader. */
     private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -84,7 +84,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorPage doctor) {
         page.put("members", members(status, now));
         page.put("elections", latest(failover.elections()));
         page.put("poolers", poolers.read().stream().map(StatusData::pooler).toList());
-        final Optional<DoctorPage.Result> check = doctor.poll(System.currentTimeMillis());
+        final Optional<DoctorQuery.Findings> check = doctor.poll(System.currentTimeMillis());
         page.put("checked_at", check.map(result -> time(result.checkedMillis())).orElse(null));
         page.put(
                 "findings",

@@ -10,13 +10,15 @@ import org.pgraft.database.requirements.Lacks;
 import org.pgraft.shared.postgres.Missing;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.worker.shmem.Headers.PgraftDatabaseCheck;
+import org.pgraft.worker.shmem.Headers.PgraftFailover;
+import org.pgraft.worker.shmem.Headers.PgraftQueryPurpose;
 
 /**
- * Lets {@code native/query/database_check.c} take the steps of {@link DatabaseChecks}.
+ * Runs the {@link DatabaseChecks} regularly, and for {@code native/sql/check_databases.c}.
  *
  * <p>The worker's main thread calls {@link #tick}; any thread may read the results.
  */
-final class DatabaseCheckPage implements DatabaseChecks.Runner {
+final class DatabaseCheckPage {
     /** In the data directory. Backups and rewinds do not copy the files of this folder to other machines. */
     private static final Path FILE = Path.of("pg_stat_tmp", "pgraft_missing");
 
@@ -24,22 +26,28 @@ final class DatabaseCheckPage implements DatabaseChecks.Runner {
 
     private final SharedMemory memory;
     private final int page;
-    private final DatabaseChecks checks = new DatabaseChecks(this, FILE);
+    private final QueryPage queries;
+    private final DatabaseChecks checks;
     private List<Missing> described = List.of();
     private volatile Obstacle missing = Obstacle.NONE;
     private volatile Preloads ownPreloads = Preloads.NONE;
     private volatile Preloads primaryPreloads = Preloads.NONE;
 
-    DatabaseCheckPage(SharedMemory memory, int page) {
+    /** @param failover the offset of {@code PgraftFailover} */
+    DatabaseCheckPage(SharedMemory memory, int failover) {
         this.memory = memory;
-        this.page = page;
+        page = failover + PgraftFailover.DATABASE_CHECK;
+        queries = new QueryPage(memory, failover, PgraftQueryPurpose.REQUIREMENTS);
+        checks = new DatabaseChecks(queries, FILE);
     }
 
     /** See {@link DatabaseChecks#tick}. Returns whether the result has changed. */
     boolean tick(boolean regular, long nowNanos) {
         final String unchecked = checks.unchecked();
         checks.expect(primaryPreloads);
-        final long finished = checks.tick(regular, memory.read(page + PgraftDatabaseCheck.REQUESTS), nowNanos);
+        final long requests = memory.read(page + PgraftDatabaseCheck.REQUESTS);
+        final long finished = checks.tick(regular, requests, nowNanos);
+        queries.awaited(requests != finished);
         final boolean changed = !described.equals(checks.missing()) || !unchecked.equals(checks.unchecked());
         if (changed) {
             described = checks.missing();
@@ -78,24 +86,5 @@ final class DatabaseCheckPage implements DatabaseChecks.Runner {
     /** The warning that it can lack more. */
     Obstacle unchecked() {
         return new Obstacle(checks.unchecked(), "Remove this cause on {server}. The check is repeated automatically.");
-    }
-
-    @Override
-    public void start(DatabaseChecks.Step step) {
-        memory.write(page + PgraftDatabaseCheck.OID, step.oid());
-        memory.writeText(page + PgraftDatabaseCheck.DATABASE, PgraftDatabaseCheck.DATABASE_LENGTH, step.database());
-        memory.writeText(page + PgraftDatabaseCheck.QUERY, PgraftDatabaseCheck.QUERY_LENGTH, step.query());
-        memory.writeAndFence(page + PgraftDatabaseCheck.STEPS, memory.read(page + PgraftDatabaseCheck.STEPS) + 1);
-    }
-
-    @Override
-    public Optional<DatabaseChecks.Result> result() {
-        if (memory.read(page + PgraftDatabaseCheck.FINISHED_STEPS) != memory.read(page + PgraftDatabaseCheck.STEPS)) {
-            return Optional.empty();
-        }
-        final String rows = memory.readText(page + PgraftDatabaseCheck.ROWS, PgraftDatabaseCheck.ROWS_LENGTH);
-        return Optional.of(new DatabaseChecks.Result(
-                rows.substring(0, rows.lastIndexOf('\n') + 1),
-                memory.readText(page + PgraftDatabaseCheck.ERROR, PgraftDatabaseCheck.ERROR_LENGTH)));
     }
 }

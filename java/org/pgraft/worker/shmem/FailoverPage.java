@@ -86,6 +86,7 @@ public final class FailoverPage implements PostgresServer {
     private volatile Obstacle secondCluster = Obstacle.NONE;
     private final Runnable wakeWorker;
     private final DatabaseCheckPage databases;
+    private final OwnQueries queries;
     private volatile boolean comparesRequirements;
     private CommitQuorum quorum;
     private String standbyNames = "";
@@ -103,7 +104,8 @@ public final class FailoverPage implements PostgresServer {
         this.memory = memory;
         this.page = layout.failover();
         this.wakeWorker = wakeWorker;
-        this.databases = new DatabaseCheckPage(memory, page + PgraftFailover.DATABASE_CHECK);
+        this.databases = new DatabaseCheckPage(memory, page);
+        this.queries = new OwnQueries(memory, page);
     }
 
     private long read(int offset) {
@@ -132,9 +134,9 @@ public final class FailoverPage implements PostgresServer {
                         page + at + PgraftBuffers.TABLESPACE_DIRECTORY, PgraftBuffers.TABLESPACE_DIRECTORY_LENGTH));
     }
 
-    /** The part with the findings of the doctor. Any thread may call this. */
-    public DoctorPage doctor() {
-        return new DoctorPage(memory, page + PgraftFailover.DOCTOR);
+    /** The queries of the engine. Any thread may call this. */
+    public OwnQueries queries() {
+        return queries;
     }
 
     @Override

@@ -13,13 +13,12 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.query.QueryRunner;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.requirements.DatabaseChecks.Result;
-import org.pgraft.database.requirements.DatabaseChecks.Step;
 import org.pgraft.shared.postgres.Missing;
 
 /** The passes over a simulated server with the database "shop". */
-final class DatabaseChecksTest implements DatabaseChecks.Runner {
+final class DatabaseChecksTest implements QueryRunner {
     private static final Result SHOP = new Result("LOCALE\tC\tt\tshop\t7\t\n", "");
     private static final Result NO_POSTGIS = new Result("LIBRARY\tpostgis\tt\tshop\t0\tno file\n", "");
     private static final Lacks POSTGIS = new Lacks(List.of("the library \"postgis\""), 0);
@@ -39,7 +38,7 @@ final class DatabaseChecksTest implements DatabaseChecks.Runner {
     }
 
     @Override
-    public void start(Step step) {
+    public void start(Query step) {
         visited.add(step.database());
     }
 
@@ -102,7 +101,7 @@ final class DatabaseChecksTest implements DatabaseChecks.Runner {
         for (int oid = 100; oid < 130; oid++) {
             others.append("LOCALE\tC\tt\tother\t" + oid + "\t\n");
         }
-        results.put("postgres", new Result(others + SHOP.rows(), ""));
+        results.put("postgres", new Result(others + SHOP.lines(), ""));
         results.put("shop", NO_POSTGIS);
 
         while (requests < 10) {
@@ -133,7 +132,7 @@ final class DatabaseChecksTest implements DatabaseChecks.Runner {
 
     @Test
     void when_a_role_causes_many_findings_then_they_do_not_hide_an_essential_one() {
-        results.put("postgres", new Result(SHOP.rows() + "LOCALE\txx\tf\tmine\t9\tinvalid\n".repeat(2000), ""));
+        results.put("postgres", new Result(SHOP.lines() + "LOCALE\txx\tf\tmine\t9\tinvalid\n".repeat(2000), ""));
         results.put("shop", NO_POSTGIS);
         runFor(1);
         assertEquals(new Lacks(POSTGIS.essential(), 1), checks.lacks());
