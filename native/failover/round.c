@@ -447,19 +447,14 @@ primary_round(PgraftFailover *failover, PgraftFailoverAction action)
 {
 	pgraft_quorum_check();
 	pgraft_hand_over_write_record();
-	if (hands_over(action))
-	{
-		pgraft_hand_over(action == PGRAFT_FAILOVER_HAND_OVER);
-		return true;
-	}
 	if (action == PGRAFT_FAILOVER_STOP && failover->stopping != 0)
 	{
 		if (!pgraft_poolers_drain())
 			return true;
 		pgraft_restart_stop((int) failover->stopping);
 	}
-	pgraft_hand_over_cancel();
-	return failover->quorum_applied != failover->quorum_generation ||
+	pgraft_hand_over_round(hands_over(action));
+	return hands_over(action) || failover->quorum_applied != failover->quorum_generation ||
 		   PGRAFT_READ(failover->admitted_epoch) != failover->timeline;
 }
 

@@ -44,7 +44,7 @@
 
 /* Other roles choose the names in requirements.  A few long ones must not displace the rest. */
 #define REQUIREMENT_LENGTH_MAX 200
-#define VALUE_LENGTH_MAX 2000
+#define VALUE_LENGTH_MAX	   2000
 
 /* The columns of Requirements.java. */
 enum

@@ -103,7 +103,7 @@ typedef enum PgraftFailoverAction
 	PGRAFT_FAILOVER_FENCE = 6, /* clients may not read, because the data has
 								* diverged */
 	PGRAFT_FAILOVER_STOP = 7,  /* stop as requested; no other server takes over */
-	PGRAFT_FAILOVER_DRAIN = 8  /* begin a handover, and wait when the poolers have paused */
+	PGRAFT_FAILOVER_DRAIN = 8  /* as HAND_OVER; the engine permits the steps up to the poolers */
 } PgraftFailoverAction;
 
 /* Role of the server.  Java: org.pgraft.database.rules.ServerReport.Role. */
@@ -156,16 +156,50 @@ typedef enum PgraftReplayStall
 	PGRAFT_STALL_HANGS = 2
 } PgraftReplayStall;
 
-/* What hand_over.c waits for. */
-typedef enum PgraftHandOverWait
+/* The steps of hand_over.c.  Java: org.pgraft.database.localserver.HandOverSteps.Step. */
+typedef enum PgraftHandOverStep
 {
-	PGRAFT_WAIT_FOR_NONE = 0,
-	PGRAFT_WAIT_FOR_TRIAL = 1,
-	PGRAFT_WAIT_FOR_CHECKPOINT = 2,
-	PGRAFT_WAIT_FOR_POOLERS = 3,
-	PGRAFT_WAIT_FOR_COMMITS = 4,
-	PGRAFT_WAIT_FOR_POSTPONED = 5
-} PgraftHandOverWait;
+	PGRAFT_HAND_OVER_NONE = 0,
+	PGRAFT_HAND_OVER_CHECKPOINT = 1,
+	PGRAFT_HAND_OVER_TRIAL = 2,
+	PGRAFT_HAND_OVER_POOLERS = 3,
+	PGRAFT_HAND_OVER_COMMITS = 4,
+	PGRAFT_HAND_OVER_ANSWERS = 5,
+	PGRAFT_HAND_OVER_RESTART = 6
+} PgraftHandOverStep;
+
+/* How far a step is.  Java: org.pgraft.database.localserver.HandOverSteps.State. */
+typedef enum PgraftStepState
+{
+	PGRAFT_STEP_WAITS = 0,
+	PGRAFT_STEP_DONE = 1,
+	PGRAFT_STEP_BLOCKED = 2,
+	PGRAFT_STEP_UNCONFIRMED = 3,
+	PGRAFT_STEP_OVERDUE = 4
+} PgraftStepState;
+
+/* See HandOverSteps.Progress. */
+typedef struct PgraftHandOverProgress
+{
+	int64 step;
+	int64 state;
+	int64 since_ns;
+	int64 flushed_ns;
+	int64 interrupted_ns;
+	int64 seen_ns;
+} PgraftHandOverProgress;
+
+typedef struct PgraftHandOver
+{
+	/* Written by the engine; see HandOverSteps.Order. */
+	int64 last;
+	int64 interrupted;
+	int64 abandoned;
+
+	/* Written by the worker. */
+	int64 sequence; /* odd while it changes the progress */
+	PgraftHandOverProgress progress;
+} PgraftHandOver;
 
 /* What probe.c does now. */
 typedef enum PgraftProbeStep
@@ -282,8 +316,6 @@ typedef struct PgraftFailover
 	char missing_file[256]; /* a file that this server has lost; empty: none */
 	int64 delayed;			/* receives nothing until its delay has passed */
 	int64 guarded;			/* the server does not start without pgraft */
-	int64 drained;			/* primary: the poolers have paused for a handover */
-	int64 hand_over_wait;	/* primary: a PgraftHandOverWait */
 	int64 standbys_count;
 	PgraftStandby standbys[PGRAFT_STANDBYS_MAX];
 
@@ -340,6 +372,7 @@ typedef struct PgraftFailover
 	PgraftBuffers buffers;
 	PgraftQuery queries[PGRAFT_QUERIES];
 	PgraftDatabaseCheck database_check;
+	PgraftHandOver hand_over;
 	PgraftMaintenance maintenance;
 	PgraftMembership membership;
 

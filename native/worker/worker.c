@@ -212,6 +212,8 @@ worker_starts(int starts)
 	pg_atomic_write_u32(&pgraft_shared->worker_procno, (uint32) PGRAFT_MY_PROCNO);
 	before_shmem_exit(worker_exits, (Datum) 0);
 	pgraft_requests_fail_orphaned();
+	if (pgraft_failover_enabled && pgraft_failover()->role == PGRAFT_SERVER_PRIMARY)
+		pgraft_hand_over_reset();
 }
 
 /* ---------- main loop ---------- */

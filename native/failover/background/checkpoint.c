@@ -44,7 +44,7 @@
 /* Neighbors need only one operation of the disk, so buffers are sorted.  This many take 6 MB. */
 #define SORTED_BUFFERS (256 * 1024)
 
-/* After these times, the checkpoint writes the rest.  See the limits in OwnServer.java and hand_over.c. */
+/* After these times, the checkpoint writes the rest.  See the limits in OwnServer.java and HandOverDecision.java. */
 #define SESSION_LIMIT_NS (120 * PGRAFT_NS_PER_S)
 #define WORKER_LIMIT_NS	 (35 * PGRAFT_NS_PER_S)
 

@@ -8,7 +8,7 @@
  * new transactions, and reports when its open ones have ended.
  *
  * A pause lasts at most for pgraft.pooler_timeout.  A switchover can try again
- * (hand_over.c), and a failover does not wait at all.  Fencing does not depend on poolers,
+ * (HandOverDecision.java), and a failover does not wait at all.  Fencing does not depend on poolers,
  * so a wrong report can only cause errors for the clients of that pooler.
  *
  * Threads: the worker's main thread, sessions, and signal handlers of the postmaster.

@@ -63,6 +63,7 @@ final class ArchitectureTest {
             "database.sites",
             "database.lostmajority",
             "database.localserver",
+            "database.switchover",
             "database.status",
             "database.datadir",
             "database.connections",

@@ -9,8 +9,8 @@ public enum HandOverWait {
     PREWARM("the successor to load the data in use"),
     MEMBERS("the members that must elect the next primary"),
     LEADER("another Raft leader"),
-    TRIAL("a test of its next start"),
     CHECKPOINT("a checkpoint"),
+    TRIAL("a test of its next start"),
     POOLERS("the open transactions of poolers"),
     COMMITS("commits in progress"),
     POSTPONED("the next attempt; its server log has the reason");

@@ -43,6 +43,10 @@ import org.pgraft.database.status.NoPrimary;
 import org.pgraft.database.status.ServerHealth;
 import org.pgraft.database.status.ServerStatus;
 import org.pgraft.database.status.StandbyFreshness;
+import org.pgraft.database.switchover.HandOver;
+import org.pgraft.database.switchover.HandOverControl;
+import org.pgraft.database.switchover.StopGuard;
+import org.pgraft.database.switchover.SuccessorCheck;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
@@ -103,6 +107,7 @@ public final class FailoverService {
     private final PrimaryDecision decision;
     private final FailoverLeader leader;
     private final ServerControl control;
+    private final HandOverControl steps;
     private final PlannedRestarts restarts;
     private final CutoverService cutovers;
     private final LeaderPlacement placement;
@@ -177,13 +182,14 @@ public final class FailoverService {
         explainer = new Explainer(self, local, primaryHost, group, clock);
         reporter = new FailoverReporter(events, names);
         primary = new FailoverPrimary(settings, server, options.rules(), names, clock);
+        steps = new HandOverControl(server);
         final HandOver handOver = new HandOver(
                 settings.afterShutdown(),
                 this::othersSuffice,
                 this::isLedElsewhere,
                 this::delayOf,
                 new SuccessorCheck(options.rules(), () -> view, server),
-                server::isDrained,
+                steps::isDrained,
                 group::transferLeadership,
                 clock);
         control = new ServerControl(
@@ -192,6 +198,7 @@ public final class FailoverService {
                 local,
                 primaryHost,
                 handOver,
+                steps,
                 reporter,
                 new ServerDecision(options.rules()),
                 () -> view.mayRestart() || group.isLearner(self.node()),
@@ -290,7 +297,7 @@ public final class FailoverService {
                     .map(found -> found.withFault(fault).withStall(replay.check(found, server.replayStall(), now)));
             if (own.isPresent()) {
                 round(own.get());
-                final boolean stays = lease.isHeld() && !server.isStopping();
+                final boolean stays = lease.isHeld() && !server.isStopping() && !steps.isActive();
                 return Pace.slowest(own.get(), control.desired(), state, view, stays, isLedElsewhere(), now);
             }
             reportWithoutServer();

@@ -22,6 +22,8 @@ import org.pgraft.database.rules.ServerDecision;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.SlotValidity;
+import org.pgraft.database.switchover.HandOver;
+import org.pgraft.database.switchover.HandOverControl;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
@@ -46,6 +48,7 @@ final class ServerControl {
     private final RestoreWatch restores;
     private final PrimaryHost primaryHost;
     private final HandOver handOver;
+    private final HandOverControl steps;
     private final FailoverReporter reporter;
     private final ServerDecision decision;
     private final BooleanSupplier mayRestart;
@@ -70,6 +73,7 @@ final class ServerControl {
             MachineAccess local,
             PrimaryHost primaryHost,
             HandOver handOver,
+            HandOverControl steps,
             FailoverReporter reporter,
             ServerDecision decision,
             BooleanSupplier mayRestart,
@@ -84,6 +88,7 @@ final class ServerControl {
         this.restores = local.restores();
         this.primaryHost = primaryHost;
         this.handOver = handOver;
+        this.steps = steps;
         this.reporter = reporter;
         this.decision = decision;
         this.mayRestart = mayRestart;
@@ -103,7 +108,7 @@ final class ServerControl {
         if (!condition.equals(Activity.HANDING_OVER.condition())) {
             return condition;
         }
-        return (handOver.waitsFor() == HandOverWait.NONE ? server.handOverWait() : handOver.waitsFor()).condition();
+        return (handOver.waitsFor() == HandOverWait.NONE ? steps.waitsFor() : handOver.waitsFor()).condition();
     }
 
     /** Whether the server is prepared for a restart, and asks the leader for its turn. */
@@ -163,7 +168,12 @@ final class ServerControl {
                 primaryHost.connection(current.address(), own.upstream().receiving());
         final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
         server.catchUp(HandOver.successors(current).contains(self) && isBehind.getAsBoolean());
-        server.apply(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
+        order(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
+    }
+
+    private void order(long promised, Action action, String upstream) {
+        steps.round(action);
+        server.apply(promised, action, upstream);
     }
 
     private void decide(Desired next) {
@@ -199,7 +209,7 @@ final class ServerControl {
         };
         final Action waits = desired.action() == Desired.Action.NONE ? Action.NONE : Action.FENCE;
         server.maintenance().restart(restart);
-        server.apply(desired.promised(), restart && own.role() == Role.FAILED ? Action.RESTART : waits, "");
+        order(desired.promised(), restart && own.role() == Role.FAILED ? Action.RESTART : waits, "");
     }
 
     /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */

@@ -8,7 +8,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Condition;
-import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.condition.Replay.Stall;
@@ -90,6 +89,11 @@ public interface PostgresServer {
 
         Problem(String text, String hint) {
             obstacle = new Obstacle(text, hint);
+        }
+
+        /** Whether the server would not start again. */
+        public boolean preventsStart() {
+            return this == INVALID_FILES || this == NO_FAILOVER || this == PREVENTS_START;
         }
 
         /** Whether the server restarts as soon as the leader allows it. */
@@ -251,11 +255,8 @@ public interface PostgresServer {
     /** Whether a shutdown waits because of {@link #neededUntil}. Once it continues, it does not wait again. */
     boolean isStopDelayed();
 
-    /** Whether the poolers have paused after {@link Action#DRAIN}, or their time for it has passed. */
-    boolean isDrained();
-
-    /** What the server waits for after {@link Action#DRAIN} or {@link Action#HAND_OVER}. */
-    HandOverWait handOverWait();
+    /** The steps of {@link Action#DRAIN} and {@link Action#HAND_OVER}. */
+    HandOverSteps handOver();
 
     /**
      * Sets what to call when the server has changed.

@@ -2,8 +2,7 @@ package org.pgraft.shared.credentials;
 
 /**
  * The statements that create and revoke the roles of members and tokens. The program pgraft runs them, and the primary
- * runs {@link #REPAIR} by itself ({@code RoleRepair}). They wait for no lock that an ordinary
- * role can take.
+ * runs {@link #REPAIR} by itself ({@code RoleRepair}). They wait for no lock that an ordinary role can take.
  *
  * <p>A dump can bring back any role, so the catalog does not decide which ones are current. The roles of the members
  * are those in {@link CredentialsDirectory#secrets}. The name of a token is a hash of a line in this file, and of the

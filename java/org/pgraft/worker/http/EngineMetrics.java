@@ -93,7 +93,8 @@ final class EngineMetrics extends Collector {
                 metrics,
                 "pgraft_doctor_problems",
                 "Problems that pgraft_doctor() has found on this server; NaN if unknown.",
-                failover.queries().doctor()
+                failover.queries()
+                        .doctor()
                         .poll(System.currentTimeMillis())
                         .map(result -> (double) result.problems())
                         .orElse(Double.NaN));

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.query.DoctorQuery;
 import org.pgraft.database.status.FailoverOverview;
 import org.pgraft.database.status.FailoverOverview.Election;
 import org.pgraft.database.status.FailoverOverview.Now;
@@ -18,7 +19,6 @@ import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.shared.cluster.Survival;
 import org.pgraft.worker.engine.Engine;
-import org.pgraft.database.query.DoctorQuery;
 import org.pgraft.worker.shmem.PoolerPage;
 import org.pgraft.worker.shmem.PoolerPage.Pooler;
 

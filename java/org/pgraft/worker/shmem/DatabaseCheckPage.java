@@ -2,7 +2,6 @@ package org.pgraft.worker.shmem;
 
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Collectors;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.requirements.DatabaseChecks;

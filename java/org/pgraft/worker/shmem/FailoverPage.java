@@ -11,10 +11,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pgraft.database.condition.Activity;
-import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay;
 import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.localserver.HandOverSteps;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.database.prewarm.BufferPool;
@@ -32,7 +32,6 @@ import org.pgraft.worker.shmem.Headers.PgraftBuffers;
 import org.pgraft.worker.shmem.Headers.PgraftFailover;
 import org.pgraft.worker.shmem.Headers.PgraftFailoverAction;
 import org.pgraft.worker.shmem.Headers.PgraftGuard;
-import org.pgraft.worker.shmem.Headers.PgraftHandOverWait;
 import org.pgraft.worker.shmem.Headers.PgraftLogicalSlots;
 import org.pgraft.worker.shmem.Headers.PgraftMaintenance;
 import org.pgraft.worker.shmem.Headers.PgraftMembership;
@@ -409,20 +408,8 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
-    public boolean isDrained() {
-        return read(PgraftFailover.DRAINED) != 0;
-    }
-
-    @Override
-    public HandOverWait handOverWait() {
-        return switch (PgraftHandOverWait.values()[(int) read(PgraftFailover.HAND_OVER_WAIT)]) {
-            case NONE -> HandOverWait.NONE;
-            case TRIAL -> HandOverWait.TRIAL;
-            case CHECKPOINT -> HandOverWait.CHECKPOINT;
-            case POOLERS -> HandOverWait.POOLERS;
-            case COMMITS -> HandOverWait.COMMITS;
-            case POSTPONED -> HandOverWait.POSTPONED;
-        };
+    public HandOverSteps handOver() {
+        return new HandOverPage(memory, page + PgraftFailover.HAND_OVER, wakeWorker);
     }
 
     @Override

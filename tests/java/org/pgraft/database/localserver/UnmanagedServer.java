@@ -3,7 +3,6 @@ package org.pgraft.database.localserver;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
-import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.rules.CommitQuorum;
@@ -135,13 +134,16 @@ public class UnmanagedServer implements PostgresServer {
     }
 
     @Override
-    public HandOverWait handOverWait() {
-        return HandOverWait.NONE;
-    }
+    public HandOverSteps handOver() {
+        return new HandOverSteps() {
+            @Override
+            public Optional<Progress> progress() {
+                return Optional.empty();
+            }
 
-    @Override
-    public boolean isDrained() {
-        return true;
+            @Override
+            public void order(Order order) {}
+        };
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.function.BooleanSupplier;
 import org.pgraft.consensus.lease.LeaseSimulation;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.localserver.HandOverSteps;
 import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.database.localserver.UnmanagedServer;
 import org.pgraft.database.rules.CommitQuorum;
@@ -25,6 +26,7 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
     private final FailoverSimulation cluster;
     private final LeaseSimulation world;
     private final SimulatedServer server;
+    private final SimulatedHandOver handOver;
     private final long start;
 
     private Action action = Action.NONE;
@@ -48,6 +50,7 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
         cluster = machine.cluster;
         world = cluster.world;
         server = machine.disk.server;
+        handOver = new SimulatedHandOver(machine);
         start = world.now();
     }
 
@@ -67,7 +70,7 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
             machine.restart();
         } else if (server.role != Role.PRIMARY) {
             recover();
-        } else if (action == Action.HAND_OVER && world.happens(0.3)) {
+        } else if (handOver.tick(action == Action.HAND_OVER || action == Action.DRAIN)) {
             shutDown();
         } else {
             serve();
@@ -212,6 +215,11 @@ final class SimulatedPostgres extends UnmanagedServer implements ServerMaintenan
     @Override
     public void admit(long epoch) {
         server.admitted = epoch == server.end().epoch();
+    }
+
+    @Override
+    public HandOverSteps handOver() {
+        return handOver;
     }
 
     @Override

@@ -2,9 +2,6 @@ package org.pgraft.database.query;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import java.util.List;
-import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.query.QueryRunner.Result;
 

@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.query.QueryRunner;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.database.query.QueryRunner;
 import org.pgraft.shared.postgres.Missing;
 
 /** The passes over a simulated server with the database "shop". */

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.switchover;
 
 import java.util.Set;
 import java.util.function.Supplier;
@@ -11,9 +11,9 @@ import org.pgraft.database.rules.Rules;
  * writes a record, and waits until they have replayed it. Without a new record, a standby of an idle primary would look
  * current although it hangs. In a shutdown of the primary, the check passes, because that cannot be refused.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of the rounds of failover.
  */
-final class SuccessorCheck {
+public final class SuccessorCheck {
     private static final long NOT_WRITTEN = -1;
 
     private final Rules rules;
@@ -24,7 +24,7 @@ final class SuccessorCheck {
     private long written = NOT_WRITTEN;
 
     /** @param view the last answer of the leader */
-    SuccessorCheck(Rules rules, Supplier<LeaderView> view, PostgresServer server) {
+    public SuccessorCheck(Rules rules, Supplier<LeaderView> view, PostgresServer server) {
         this.rules = rules;
         this.view = view;
         this.server = server;

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.switchover;
 
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -24,9 +24,9 @@ import org.pgraft.node.settings.FailoverSettings;
  * <p>A leader at another site renews the primary lease so late that commits can take seconds. So the poolers pause
  * before the leadership moves there.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of the rounds of failover.
  */
-final class HandOver {
+public final class HandOver {
     private static final int ANY_MEMBER = 0;
 
     /** How long a switchover and a shutdown wait for members that are restarting. */
@@ -64,7 +64,7 @@ final class HandOver {
      * @param isDrained whether the poolers have paused
      * @param transferLeadership transfers the Raft leadership to a node
      */
-    HandOver(
+    public HandOver(
             boolean afterShutdown,
             BooleanSupplier othersSuffice,
             BooleanSupplier ledElsewhere,
@@ -84,7 +84,7 @@ final class HandOver {
     }
 
     /** The standbys whose replay is needed after the planned stop of the primary. A restore needs none. */
-    static Set<Integer> successors(FailoverState state) {
+    public static Set<Integer> successors(FailoverState state) {
         final Cutover cutover = state.orders().cutover();
         if (cutover.kind() == Cutover.Kind.UPGRADE && cutover.phase().isFrozen()) {
             return cutover.roles().needed().stream()
@@ -97,12 +97,12 @@ final class HandOver {
     }
 
     /** What the last decision waits for. */
-    HandOverWait waitsFor() {
+    public HandOverWait waitsFor() {
         return waitsFor;
     }
 
     /** What the primary does after the order of a switchover. */
-    Action forSwitchover(FailoverState state) {
+    public Action forSwitchover(FailoverState state) {
         final int wanted = state.orders().successor();
         if (!mayBegin(state, wanted, successors(state), SWITCHOVER_PATIENCE_NANOS)) {
             return Action.NONE;
@@ -139,7 +139,7 @@ final class HandOver {
     /**
      * Whether the primary may stop for a cutover. The best leader is a member that does not restart during the pause.
      */
-    boolean forCutover(FailoverState state, Set<Integer> responding) {
+    public boolean forCutover(FailoverState state, Set<Integer> responding) {
         final Set<Integer> first = state.orders().cutover().roles().first();
         final int best = responding.stream()
                 .filter(node -> !state.isPassive(node))
@@ -157,7 +157,7 @@ final class HandOver {
     }
 
     /** What the primary does if somebody stops it. */
-    Action forShutdown(FailoverState state) {
+    public Action forShutdown(FailoverState state) {
         if (!afterShutdown || state.orders().paused() || !othersCount(state)) {
             return Action.STOP;
         }
@@ -171,7 +171,7 @@ final class HandOver {
     }
 
     /** The server stays the primary. Another handover transfers the leadership again. */
-    void cancel() {
+    public void cancel() {
         epoch = 0;
         begun = false;
         waitsFor = HandOverWait.NONE;

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.switchover;
 
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -9,9 +9,9 @@ import org.pgraft.database.rules.RestartDecision;
  * Decides whether a shutdown of this server would end the majority of a cluster that works. It then waits for up to
  * {@code pgraft.stop_wait}. Without a primary, waiting would not help.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of the rounds of failover.
  */
-final class StopGuard {
+public final class StopGuard {
     /** The last decision lasts through a change of the leader or the primary. */
     private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -27,7 +27,7 @@ final class StopGuard {
      *
      * @param answered whether {@code seen} is a recent answer of the leader
      */
-    long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
+    public long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
         final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
         if (answered && seen.served()) {
             servedNanos = now;
