@@ -111,7 +111,7 @@ public final class UserDataCheck {
 
     private Optional<Boolean> examined(List<String> row) {
         if (!row.get(0).isEmpty()) {
-            LOG.info("this server has user data: {} in database \"{}\"", row.get(0), query.database());
+            LOG.warn("this server has user data: {} in database \"{}\"", row.get(0), query.database());
             return Optional.of(true);
         }
         if (row.get(1).isEmpty()) {

@@ -48,7 +48,7 @@ public final class HandOverControl {
                         server.isStopping(),
                         !server.problem().preventsStart()));
         if (!decision.notice().isEmpty()) {
-            LOG.info(decision.notice());
+            LOG.warn(decision.notice());
         }
     }
 
