@@ -72,6 +72,7 @@ final class ArchitectureTest {
             "database.upgrade",
             "database.restore",
             "database.cutover",
+            "database.leader",
             "database.failover",
             "worker.repair",
             "worker.engine",

@@ -103,6 +103,11 @@ final class Explainer {
         return isLeaderSilent() ? ServerState.WAITING : known == null ? ServerState.STARTING : known.state();
     }
 
+    /** Whether a leader with a lease answers the reports of this node. */
+    boolean isAnswered(LeaderView last) {
+        return last.version() != LeaderView.NONE.version() && !isLeaderSilent();
+    }
+
     /** Whether no leader answers this node. */
     boolean isLeaderSilent() {
         return group.leader() == 0 || silenceNanos() > SILENCE_NANOS;

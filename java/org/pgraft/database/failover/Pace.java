@@ -1,6 +1,7 @@
 package org.pgraft.database.failover;
 
 import java.util.concurrent.TimeUnit;
+import org.pgraft.database.leader.FailoverLeader;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
@@ -19,7 +20,7 @@ enum Pace {
     /** Rounds only report the status of the node. */
     WITHOUT_FAILOVER(1000),
     /** The cluster works normally, and nothing is written. */
-    IDLE(2000);
+    IDLE(FailoverLeader.REPORT_MILLIS_MAX);
 
     /** A node is not idle while the leader or one of its standbys is silent for longer than this. */
     static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);

@@ -29,8 +29,9 @@ import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
- * Controls the local server. {@link ServerDecision} decides what the server shall become. This class delays the action
- * until its conditions are met: the files are prepared, a loss of commits is recorded, and the leader allows a restart.
+ * Makes the plan for the local server. {@link ServerDecision} decides what the server shall become. This class delays
+ * the action until its conditions are met: the files are prepared, a loss of commits is recorded, and the leader allows
+ * a restart.
  *
  * <p>Not thread-safe; the thread of {@link FailoverService}.
  */
@@ -61,41 +62,33 @@ final class ServerControl {
     private boolean needsRestart;
 
     /**
-     * @param self id of this node
-     * @param mayRestart whether the leader's last answer allows this server to restart
      * @param isBehind whether the replay of this server is too far behind for a change of the primary
      * @param keptBytes how much WAL the primary keeps for a standby; negative for no limit
-     * @param propose proposes the next replicated state, unless another proposal is open
      */
     ServerControl(
-            int self,
-            FailoverSettings settings,
-            MachineAccess local,
+            RoundContext context,
             PrimaryHost primaryHost,
             HandOver handOver,
             HandOverControl steps,
             FailoverReporter reporter,
-            ServerDecision decision,
-            BooleanSupplier mayRestart,
             BooleanSupplier isBehind,
-            LongSupplier keptBytes,
-            Consumer<FailoverState> propose,
-            BootClock clock) {
-        this.self = self;
-        this.settings = settings;
-        this.server = local.postgres();
-        this.rebuild = local.rebuild();
-        this.restores = local.restores();
+            LongSupplier keptBytes) {
+        this.self = context.self();
+        this.settings = context.options().settings();
+        this.server = context.server();
+        this.rebuild = context.machine().rebuild();
+        this.restores = context.machine().restores();
         this.primaryHost = primaryHost;
         this.handOver = handOver;
         this.steps = steps;
         this.reporter = reporter;
-        this.decision = decision;
-        this.mayRestart = mayRestart;
+        this.decision = new ServerDecision(context.options().rules());
+        this.mayRestart =
+                () -> context.known().view().mayRestart() || context.group().isLearner(context.self());
         this.isBehind = isBehind;
         this.keptBytes = keptBytes;
-        this.propose = propose;
-        this.clock = clock;
+        this.propose = context.known()::propose;
+        this.clock = context.clock();
     }
 
     /** The last decision. */
@@ -116,34 +109,21 @@ final class ServerControl {
         return needsRestart;
     }
 
-    /** The server no longer asks for a restart, unless the next {@link #apply} needs one. */
-    void withdrawRestart() {
-        needsRestart = false;
-    }
-
     /**
-     * Decides what the server shall do, and passes the action to it.
+     * Decides what the server shall do.
      *
-     * @param state the replicated state
-     * @param current the same state, without the order for a copy that this server has finished
-     * @param seen the leader's last answer
+     * @param current the replicated state, without the order for a copy that this server has finished
      * @param planned whether a {@link PlannedRestarts planned restart} is due
      */
-    void apply(
-            ServerReport own,
-            FailoverState state,
-            FailoverState current,
-            LeaderView seen,
-            boolean planned,
-            CutoverService.Wish wish) {
-        server.maintenance().analyzing(wish.analyzing());
+    ServerPlan plan(Observation observed, FailoverState current, boolean planned, CutoverService.Wish wish) {
+        final ServerReport own = observed.own();
+        final FailoverState state = observed.state();
+        final LeaderView seen = observed.view();
+        needsRestart = false;
         if (wish.waiting().isPresent()) {
-            awaitNewData(own, wish);
-            return;
+            return awaitNewData(own, wish);
         }
         final boolean correct = isHistoryCorrect(own, state, seen);
-        server.fork(correct ? state.fork(own) : WalEnd.EMPTY);
-        server.firstValidSlots(SlotValidity.firstValid(state), SlotValidity.firstValidLocal(state, self));
         SlotValidity.notice(state, own).ifPresent(propose);
         final boolean lacksWal = server.received() < seen.oldest();
         final boolean kept = rebuild.keepsCopy() && current.primary() != 0 && current.contains(own);
@@ -162,18 +142,23 @@ final class ServerControl {
         rebuild.supplyWal(
                 supplied ? source(current) : "",
                 new Rebuild.WalNeed(current, primaryHost.slot(), own.end().position(), seen.oldest()));
-        server.maintenance().restart(inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true)));
+        final boolean restarts = inPlace || (planned && own.role() == Role.STANDBY && restartInTurn(true));
         final boolean restart = server.problem().needsRestart() && restartInTurn(true);
         final String upstream =
                 primaryHost.connection(current.address(), own.upstream().receiving());
         final boolean waits = action == Action.FOLLOW && upstream.isEmpty();
-        server.catchUp(HandOver.successors(current).contains(self) && isBehind.getAsBoolean());
-        order(next.promised(), restart ? Action.RESTART : waits ? Action.NONE : action, upstream);
-    }
-
-    private void order(long promised, Action action, String upstream) {
-        steps.round(action);
-        server.apply(promised, action, upstream);
+        final ServerPlan.History history = new ServerPlan.History(
+                correct ? state.fork(own) : WalEnd.EMPTY,
+                SlotValidity.firstValid(state),
+                SlotValidity.firstValidLocal(state, self),
+                HandOver.successors(current).contains(self) && isBehind.getAsBoolean());
+        return new ServerPlan(
+                next.promised(),
+                restart ? Action.RESTART : waits ? Action.NONE : action,
+                upstream,
+                restarts,
+                wish.analyzing(),
+                Optional.of(history));
     }
 
     private void decide(Desired next) {
@@ -200,7 +185,7 @@ final class ServerControl {
     }
 
     /** The server can neither follow nor copy the primary before it has restarted with other files. */
-    private void awaitNewData(ServerReport own, CutoverService.Wish wish) {
+    private ServerPlan awaitNewData(ServerReport own, CutoverService.Wish wish) {
         decide(wish.waiting().orElseThrow());
         final boolean restart = switch (wish.restart()) {
             case NO -> desired.action() == Desired.Action.RECOVER && restartInTurn(isRecoveryDue());
@@ -208,8 +193,8 @@ final class ServerControl {
             case NOW -> true;
         };
         final Action waits = desired.action() == Desired.Action.NONE ? Action.NONE : Action.FENCE;
-        server.maintenance().restart(restart);
-        order(desired.promised(), restart && own.role() == Role.FAILED ? Action.RESTART : waits, "");
+        final Action action = restart && own.role() == Role.FAILED ? Action.RESTART : waits;
+        return new ServerPlan(desired.promised(), action, "", restart, wish.analyzing(), Optional.empty());
     }
 
     /** If a disk is not mounted, the data is not lost. So only an operator replaces it. */

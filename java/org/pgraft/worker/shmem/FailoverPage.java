@@ -170,7 +170,7 @@ public final class FailoverPage implements PostgresServer {
                 Activity.STARTING.condition(),
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
-        // report() in native/failover/round.c is the writer.
+        // native/failover/report.c is the writer.
         return memory.isUnchanged(page + PgraftFailover.REPORT_SEQUENCE, sequence)
                 ? Optional.of(report)
                 : Optional.empty();

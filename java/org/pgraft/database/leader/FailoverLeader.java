@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -38,7 +38,10 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * <p>Threads: any. The monitor guards all state except the concurrent maps, and nothing blocks while it is held.
  */
-final class FailoverLeader {
+public final class FailoverLeader {
+    /** The longest time between two reports of a node. */
+    public static final long REPORT_MILLIS_MAX = 2000;
+
     /** See {@link #reportNanos}. A busy machine can delay reports. */
     private static final long REPORT_NANOS_MIN = TimeUnit.SECONDS.toNanos(1);
 
@@ -111,7 +114,7 @@ final class FailoverLeader {
      * @param slowDisks the members whose disks are slow
      * @param requestRound runs {@link #next} soon
      */
-    FailoverLeader(
+    public FailoverLeader(
             PrimaryDecision decision,
             IntFunction<String> names,
             IntPredicate ended,
@@ -134,7 +137,7 @@ final class FailoverLeader {
     }
 
     /** Learns when primaries are elected, and from the answer of a leader how much WAL the primary has written. */
-    synchronized void learn(FailoverState state, LeaderView view) {
+    public synchronized void learn(FailoverState state, LeaderView view) {
         elections.see(state, clock.nanos());
         final LeaderView.Server known = view.servers().get(state.primary());
         if (known != null && written.compareTo(new WalEnd(state.epoch(), known.end())) < 0) {
@@ -143,28 +146,29 @@ final class FailoverLeader {
     }
 
     /** The last known end of the primary's WAL, {@link ServerStatus#UNKNOWN} if there is none. */
-    synchronized long written() {
+    public synchronized long written() {
         return written.equals(WalEnd.EMPTY) ? ServerStatus.UNKNOWN : written.position();
     }
 
     /** Learns from the leader since when the servers have their states. This node can become the next leader. */
-    synchronized void follow(LeaderView view) {
+    public synchronized void follow(LeaderView view) {
         states.learn(view.states());
     }
 
     /** As the leader: what operators see of the servers. */
-    synchronized List<ServerStatus> servers(FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
+    public synchronized List<ServerStatus> servers(
+            FailoverState state, Set<Integer> members, IntFunction<Obstacle> failures) {
         return states.see(
                 ServerStatus.of(decision, state, cluster(state, members), names, failures), wallMillis.getAsLong());
     }
 
     /** Learns which timelines the WAL archive has. */
-    synchronized void archived(long latest) {
+    public synchronized void archived(long latest) {
         archived = Math.max(archived, latest);
     }
 
     /** Learns what a member knows about the WAL of the servers. */
-    synchronized void flushed(FlushedWal known) {
+    public synchronized void flushed(FlushedWal known) {
         flushed = flushed.with(known);
     }
 
@@ -186,10 +190,10 @@ final class FailoverLeader {
     /**
      * Decodes a report, and answers it. Requests a round if an election can have waited for it.
      *
-     * @param server see {@link ClusterAccess#report}
+     * @param server see {@code ClusterAccess.report}
      * @param leaderNanos how long the leader lease is still valid
      */
-    LeaderView answer(ByteBuffer server, FailoverState state, Set<Integer> members, long leaderNanos)
+    public LeaderView answer(ByteBuffer server, FailoverState state, Set<Integer> members, long leaderNanos)
             throws PgraftException {
         final FailoverReport message = FailoverReport.decode(server);
         final ServerReport report = message.server();
@@ -209,7 +213,7 @@ final class FailoverLeader {
      * @param leaderNanos how long the leader lease is still valid
      * @return the answer, and the duration of the renewed lease, counted from the time of the report
      */
-    synchronized LeaderView received(
+    public synchronized LeaderView received(
             ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
         final long now = clock.nanos();
         reports.put(report.node(), new Received(report, now, new AtomicLong(now)));
@@ -255,7 +259,7 @@ final class FailoverLeader {
      * @param leaderNanos how long the leader lease is still valid
      * @return the duration of the lease, counted from before this call; 0 if it is not renewed
      */
-    synchronized long renewOwn(int self, FailoverState state, long leaderNanos) {
+    public synchronized long renewOwn(int self, FailoverState state, long leaderNanos) {
         final long now = clock.nanos();
         final Received own = reports.get(self);
         responded(self, Long.MIN_VALUE, now);
@@ -272,11 +276,11 @@ final class FailoverLeader {
      * @param connectedNanos time after the connection to the node was established
      * @param sentNanos time before the message was created
      */
-    void responded(int node, long connectedNanos, long sentNanos) {
+    public void responded(int node, long connectedNanos, long sentNanos) {
         final Received last = reports.get(node);
         // On a new connection, another engine can respond. It must not revive a report that no longer counts.
         if (last != null && (connectedNanos <= last.nanos() || counts(last, sentNanos))) {
-            final long due = last.nanos() + TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis);
+            final long due = last.nanos() + TimeUnit.MILLISECONDS.toNanos(REPORT_MILLIS_MAX);
             last.repeatedNanos().accumulateAndGet(Math.min(sentNanos, due), Math::max);
         }
     }
@@ -288,7 +292,7 @@ final class FailoverLeader {
      * @param grantedUntil see {@link org.pgraft.consensus.lease.LeaderLease#grantedUntilNanos}
      * @param failedLeader see {@link org.pgraft.consensus.lease.LeaderLease#failedLeader}
      */
-    synchronized Optional<FailoverState> next(
+    public synchronized Optional<FailoverState> next(
             FailoverState state, Set<Integer> members, long held, long grantedUntil, int failedLeader) {
         final long now = clock.nanos();
         if (term != held) {
@@ -405,13 +409,13 @@ final class FailoverLeader {
      *
      * @param ledNanos how long this node has been the leader, 0 if it is not
      */
-    synchronized boolean knowsServers(Set<Integer> members, long ledNanos) {
+    public synchronized boolean knowsServers(Set<Integer> members, long ledNanos) {
         return ledNanos > REPORT_NANOS_MIN
                 || (ledNanos > 0 && fresh(clock.nanos()).keySet().containsAll(members));
     }
 
     /** What is known about the servers now. */
-    synchronized PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members) {
+    public synchronized PrimaryDecision.Cluster cluster(FailoverState state, Set<Integer> members) {
         return cluster(state, members, clock.nanos());
     }
 

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import java.util.List;
 import java.util.OptionalLong;
@@ -18,7 +18,7 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * <p>Thread-safe.
  */
-final class SiteLags {
+public final class SiteLags {
     private static final int MEGABYTE_BITS = 20;
 
     private final WalLag lag = new WalLag();
@@ -26,16 +26,16 @@ final class SiteLags {
     private volatile long keptBytes = -1;
 
     /** Sets how much WAL the primary keeps for a standby; negative for no limit. */
-    void setKeptBytes(long bytes) {
+    public void setKeptBytes(long bytes) {
         keptBytes = bytes;
     }
 
-    long keptBytes() {
+    public long keptBytes() {
         return keptBytes;
     }
 
     /** Learns from the leader's answer how much WAL the servers have. */
-    void see(FailoverState state, LeaderView view, long now) {
+    public void see(FailoverState state, LeaderView view, long now) {
         if (view.served()) {
             flushed = view.flushed();
             lag.written(view.flushed().of(state.primary()), now);
@@ -57,7 +57,7 @@ final class SiteLags {
     }
 
     /** The lags of all sites but the active one. */
-    List<SiteLag> bySite(FailoverState state, long now) {
+    public List<SiteLag> bySite(FailoverState state, long now) {
         final Sites sites = state.orders().sites();
         final long kept = keptBytes;
         return sites.all().stream()
@@ -76,7 +76,7 @@ final class SiteLags {
     }
 
     /** Returns the status with the columns for sites. */
-    ServerStatus describe(ServerStatus server, FailoverState state, long now) {
+    public ServerStatus describe(ServerStatus server, FailoverState state, long now) {
         final Sites sites = state.orders().sites();
         final String site = sites.of(server.node());
         final OptionalLong seconds = seconds(server.node(), state, now);

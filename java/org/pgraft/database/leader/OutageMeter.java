@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
@@ -10,9 +10,9 @@ import org.pgraft.database.rules.Promotion;
  * Measures how long no primary has served clients. Every node does so, because it can become the leader that records
  * the time.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of {@code FailoverService}.
  */
-final class OutageMeter {
+public final class OutageMeter {
     /** The current epoch, and the first version of the state that this node has seen in it. */
     private long epoch;
 
@@ -29,10 +29,10 @@ final class OutageMeter {
      * Learns from an answer of the leader whether there is a primary.
      *
      * @param state the current state
-     * @param heardNanos see {@link ClusterAccess#heardNanos}. An idle node can see an answer only after the failure
+     * @param heardNanos see {@code ClusterAccess.heardNanos}. An idle node can see an answer only after the failure
      */
     @SuppressWarnings("ReferenceEquality") // two answers can be equal
-    void see(LeaderView answer, FailoverState state, long heardNanos, long nowNanos) {
+    public void see(LeaderView answer, FailoverState state, long heardNanos, long nowNanos) {
         if (epoch != state.epoch()) {
             epoch = state.epoch();
             epochVersion = state.version();
@@ -54,7 +54,7 @@ final class OutageMeter {
     }
 
     /** Returns {@link Promotion#outageMillis} of an epoch; empty if its primary does not serve clients yet. */
-    OptionalLong before(long elected) {
+    public OptionalLong before(long elected) {
         return servedEpoch == elected ? OptionalLong.of(millis) : OptionalLong.empty();
     }
 }

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
@@ -11,9 +11,9 @@ import org.pgraft.database.rules.FailoverState;
  * round trip. A node with a slow disk is left out: the transfer would take seconds without a lease, and all writes
  * would be slow.
  *
- * <p>Not thread-safe; the thread of {@link FailoverService}.
+ * <p>Not thread-safe; the thread of {@code FailoverService}.
  */
-final class LeaderPlacement {
+public final class LeaderPlacement {
     /**
      * How long a leader and the primary must have worked before a transfer, and the time between two attempts. An
      * engine that has just started is slow, and there is no primary lease until a transfer has ended.
@@ -37,7 +37,7 @@ final class LeaderPlacement {
      * @param slowDisks the members whose disks are slow
      * @param transferLeadership transfers the Raft leadership to a node
      */
-    LeaderPlacement(int self, Supplier<Set<Integer>> slowDisks, IntConsumer transferLeadership) {
+    public LeaderPlacement(int self, Supplier<Set<Integer>> slowDisks, IntConsumer transferLeadership) {
         this.self = self;
         this.slowDisks = slowDisks;
         this.transferLeadership = transferLeadership;
@@ -48,7 +48,7 @@ final class LeaderPlacement {
      *
      * @param ledNanos how long this node has been the leader
      */
-    void follow(FailoverState state, long ledNanos, long now) {
+    public void follow(FailoverState state, long ledNanos, long now) {
         if (epoch != state.epoch()
                 || now - servedNanos > INTERRUPTION_NANOS
                 || slowDisks.get().contains(state.primary())) {

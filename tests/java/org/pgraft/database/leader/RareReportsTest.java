@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -60,7 +60,7 @@ final class RareReportsTest extends FailoverLeaderFixture {
 
     @Test
     void when_a_standby_only_responds_then_its_report_expires_after_the_next_one_was_due() {
-        assertEquals(Pace.IDLE.millis + EXPIRY, countsFor(0, 60_000));
+        assertEquals(FailoverLeader.REPORT_MILLIS_MAX + EXPIRY, countsFor(0, 60_000));
     }
 
     @Test

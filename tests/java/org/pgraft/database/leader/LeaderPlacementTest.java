@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 

@@ -1,4 +1,4 @@
-package org.pgraft.database.failover;
+package org.pgraft.database.leader;
 
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -27,7 +27,7 @@ import org.pgraft.node.runtime.BootClock;
  *
  * <p>No I/O, and the time is a parameter. Not thread-safe; guarded by the monitor of {@link FailoverLeader}.
  */
-final class PrimaryLease {
+public final class PrimaryLease {
     /** How long a new leader waits at least for the first report of the primary. */
     private static final long FIRST_REPORT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
@@ -47,8 +47,8 @@ final class PrimaryLease {
      * @param electionNanos the election timeout
      * @param fenceWaitNanos how long failover waits for the engine of a primary that still sends WAL
      */
-    record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
-        static Timeouts ofMillis(long lease, long election, long fenceWait) {
+    public record Timeouts(long leaseNanos, long electionNanos, long fenceWaitNanos) {
+        public static Timeouts ofMillis(long lease, long election, long fenceWait) {
             final TimeUnit unit = TimeUnit.MILLISECONDS;
             return new Timeouts(unit.toNanos(lease), unit.toNanos(election), unit.toNanos(fenceWait));
         }

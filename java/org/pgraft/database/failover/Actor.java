@@ -1,0 +1,144 @@
+package org.pgraft.database.failover;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.pgraft.database.condition.Condition;
+import org.pgraft.database.localserver.PostgresServer;
+import org.pgraft.database.localserver.SlotName;
+import org.pgraft.database.rules.Desired;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.LeaderView;
+import org.pgraft.database.rules.Orders;
+import org.pgraft.database.switchover.HandOverControl;
+import org.pgraft.database.switchover.StopGuard;
+
+/**
+ * The third phase of a round: passes the plan to the server, together with what the server must know about the cluster.
+ * On a primary, it also sets the quorum, and admits clients.
+ *
+ * <p>Not thread-safe; the thread of the rounds.
+ */
+final class Actor {
+    private final RoundContext context;
+    private final PostgresServer server;
+    private final ClusterAccess group;
+    private final HandOverControl steps;
+    private final Explainer explainer;
+    private final FailoverPrimary primary;
+    private final String ownSlot;
+    private final StopGuard stopGuard = new StopGuard();
+
+    Actor(RoundContext context, HandOverControl steps, Explainer explainer) {
+        this.context = context;
+        this.server = context.server();
+        this.group = context.group();
+        this.steps = steps;
+        this.explainer = explainer;
+        ownSlot = context.ownSlot();
+        primary = new FailoverPrimary(
+                context.options().settings(), server, context.options().rules(), group.names(), context.clock());
+    }
+
+    /** @param desired the decision of the rules, on which the plan is based */
+    void act(Observation seen, Optional<ServerPlan> plan, Desired desired) {
+        protect(seen);
+        if (plan.isPresent()) {
+            primary.see(seen.view());
+            describeCluster(seen);
+            order(plan.get());
+            maintainQuorum(seen, desired);
+        }
+    }
+
+    /** Sets whether the server may stop at once, and whether it may start without pgraft. */
+    private void protect(Observation seen) {
+        final FailoverState state = seen.state();
+        server.neededUntil(stopGuard.neededUntil(
+                context.self(),
+                group.voters(),
+                seen.view(),
+                explainer.isAnswered(context.known().view()),
+                context.clock().nanos()));
+        if (seen.standing() == Observation.Standing.REMOVED) {
+            server.leave();
+        } else if (seen.standing() == Observation.Standing.CURRENT) {
+            server.guard(state.epoch() != 0 && state.orders().mode() != Orders.Mode.DISABLED);
+            context.machine().archive().report(state.epoch());
+        }
+    }
+
+    private void describeCluster(Observation seen) {
+        final LeaderView view = seen.view();
+        server.compareRequirements(view, seen.state().primary());
+        server.archived(
+                view.unarchived(),
+                context.machine().archive().latestAfter(seen.own().end().epoch()));
+        // While this node leaves the group or stops, the members are unknown. Their slots must remain.
+        if (group.members().isEmpty()) {
+            return;
+        }
+        server.peers(ownSlot, peers(view));
+        // Poolers compare the timelines of a generation, so the WAL of this server must belong to it.
+        if (!seen.state().orders().recovery().isPending(context.self())) {
+            server.announce(new PostgresServer.Membership(
+                    group.generation(), context.self(), addresses(view), group.removed()));
+        }
+    }
+
+    /** The action comes last, because the server can carry it out at once. */
+    private void order(ServerPlan plan) {
+        plan.history().ifPresent(history -> {
+            server.fork(history.fork());
+            server.firstValidSlots(history.firstValidSlot(), history.firstValidLocalSlot());
+            server.catchUp(history.catchesUp());
+        });
+        server.maintenance().analyzing(plan.analyzing());
+        server.maintenance().restart(plan.restarts());
+        steps.round(plan.action());
+        server.apply(plan.promised(), plan.action(), plan.upstream());
+    }
+
+    private void maintainQuorum(Observation seen, Desired desired) {
+        final FailoverState state = seen.state();
+        if (desired.action() == Desired.Action.PROMOTE) {
+            primary.prepare(state, context.self(), group.voters());
+        }
+        if (seen.own().leads(state.epoch()) && state.primary() == context.self()) {
+            primary.checkConnection(state, group.voters(), group.silent());
+            primary.next(state, seen.own(), seen.view(), group.voters())
+                    .filter(context.known()::propose)
+                    .ifPresent(primary::proposed);
+        }
+    }
+
+    /** What a primary waits for. */
+    Condition conditionOfPrimary() {
+        return primary.condition();
+    }
+
+    private List<PostgresServer.Peer> peers(LeaderView seen) {
+        final List<PostgresServer.Peer> peers = new ArrayList<>();
+        for (int node : group.members()) {
+            if (node != context.self() && !primary.isWitness(node)) {
+                final LeaderView.Server known = seen.servers().get(node);
+                peers.add(new PostgresServer.Peer(
+                        node, SlotName.of(node, group.names().apply(node)), known == null ? 0 : known.end()));
+            }
+        }
+        return peers;
+    }
+
+    private Map<Integer, String> addresses(LeaderView seen) {
+        final Map<Integer, String> addresses = new HashMap<>();
+        for (int node : group.members()) {
+            if (!primary.isWitness(node)) {
+                final LeaderView.Server known = seen.servers().get(node);
+                addresses.put(node, known == null ? "" : known.address());
+            }
+        }
+        return addresses;
+    }
+}
