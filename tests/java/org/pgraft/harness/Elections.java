@@ -29,15 +29,25 @@ final class Elections {
     private static volatile Instant begin = Instant.MIN;
     private static volatile Instant networkFault = Instant.MAX;
 
+    private static volatile boolean followsFault;
+
     /** The cluster has given up a primary. */
     record Election(Instant time, String primary, String finding) {}
 
     private Elections() {}
 
     static void beginTest() {
+        followsFault = !FAULTS.isEmpty() || !networkFault.equals(Instant.MAX);
         FAULTS.clear();
         networkFault = Instant.MAX;
         begin = Instant.now();
+    }
+
+    /** A fault of the previous test can cause an election while the setup of this one waits for their cluster. */
+    static void endSetup() {
+        if (followsFault) {
+            begin = Instant.now();
+        }
     }
 
     static void noteFault(NodeHost host) {

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterTestExecutionCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.BeforeTestExecutionCallback;
 import org.junit.jupiter.api.extension.ConditionEvaluationResult;
 import org.junit.jupiter.api.extension.ExecutionCondition;
 import org.junit.jupiter.api.extension.ExtensionContext;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * test does not apply to extensions, so images and releases are built here.
  */
 public final class RunningTest
-        implements ExecutionCondition,
+        implements ExecutionCondition, BeforeTestExecutionCallback,
                 BeforeAllCallback,
                 BeforeEachCallback,
                 AfterTestExecutionCallback,
@@ -69,6 +70,11 @@ public final class RunningTest
         beforeAll(context);
         NUMBERS.set(0);
         Elections.beginTest();
+    }
+
+    @Override
+    public void beforeTestExecution(ExtensionContext context) {
+        Elections.endSetup();
     }
 
     @Override
