@@ -195,9 +195,11 @@ pgraft_fence_pass(void)
 	}
 	if (pgraft_fence_wait())
 		return;
+	/* Drivers repeat the transaction after this SQLSTATE.  The name tells it from a conflict. */
 	if (PGRAFT_READ(pgraft_failover()->closing) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE), errmsg("this server is handing over to another server"),
+				 err_generic_string(PG_DIAG_CONSTRAINT_NAME, "pgraft_switchover"),
 				 errhint("Retry the transaction. Connect again if the connection was closed.")));
 	pgraft_fence_refuse(true);
 }

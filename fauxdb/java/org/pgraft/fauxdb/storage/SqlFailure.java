@@ -46,7 +46,7 @@ public final class SqlFailure extends RuntimeException {
      * them.
      */
     private boolean isFenced() {
-        return details != null && state.equals("40001") && "pgraft_fence_pass".equals(details.getRoutine());
+        return details != null && state.equals("40001") && "pgraft_switchover".equals(details.getConstraint());
     }
 
     /** Whether another session was in the way, so that a new attempt can succeed. */

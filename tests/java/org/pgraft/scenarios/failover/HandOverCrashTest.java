@@ -10,6 +10,7 @@ import org.pgraft.harness.Await;
 import org.pgraft.harness.PausedProcess;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
+import org.postgresql.util.PSQLException;
 
 /** The JVM of the primary dies in a step of a switchover. Clients do not stay locked out, and no commit is lost. */
 final class HandOverCrashTest extends CommitFixture {
@@ -110,7 +111,9 @@ final class HandOverCrashTest extends CommitFixture {
             client.run("SELECT FROM item");
             return false;
         } catch (SQLException e) {
-            return e.getSQLState().equals(RETRY);
+            return e.getSQLState().equals(RETRY)
+                    && e instanceof PSQLException refusal
+                    && "pgraft_switchover".equals(refusal.getServerErrorMessage().getConstraint());
         }
     }
 
