@@ -1,14 +1,18 @@
 /*
  * catalog_locks.c
- *	  Ends the sessions of applications that keep the program pgraft from reading the catalog.
+ *	  Keeps locks of applications on the catalog from blocking logins, or a command without a word.
  *
  * Any role can lock any table or view exclusively, because statements such as CREATE RULE
  * check privileges after the lock.  The owner of a database can also use VACUUM FULL.  A
  * request that only waits for the lock has the same effect, because readers wait behind it.
  *
+ * No role may keep standbys or poolers from logging in, so a session that blocks an
+ * authentication is ended.  A command of the program pgraft can be repeated.  It fails instead,
+ * and names the session.
+ *
  * The program reads no tables of users in the database postgres, and a login reads only
- * shared catalogs before its authentication.  So locks on the tables of an application never
- * end its sessions.
+ * shared catalogs before its authentication.  So locks on the tables of an application have
+ * neither effect.
  *
  * Threads: a session during its login; the worker's main thread for pgraft_catalog_locks_round().
  * Locks: those of the lock manager, only while such a process waits.
@@ -30,7 +34,10 @@
 #include "shmem/shared.h"
 #include "failover/fence/catalog_locks.h"
 
-#define PATIENCE_MS 1000
+#define LOGIN_PATIENCE_MS 1000
+
+/* The program waits 5 seconds for its login. */
+#define COMMAND_PATIENCE_MS 3000
 
 /* The last client that was authenticated in an entry of the array of processes. */
 typedef struct Client
@@ -38,6 +45,7 @@ typedef struct Client
 	int pid;
 	bool superuser;
 	bool command; /* of the program pgraft, as a superuser in the database postgres */
+	int blocker; /* the worker ends this command because of that process */
 } Client;
 
 /* In shared memory. */
@@ -46,6 +54,7 @@ static volatile Client *clients = NULL;
 static shmem_request_hook_type previous_request = NULL;
 static shmem_startup_hook_type previous_startup = NULL;
 static ClientAuthentication_hook_type previous_authentication = NULL;
+static emit_log_hook_type previous_log_hook = NULL;
 
 static void
 request_clients(void)
@@ -69,6 +78,24 @@ create_clients(void)
 	clients = memory;
 }
 
+/* emit_log_hook of a command */
+static void
+name_blocker(ErrorData *message)
+{
+	int blocker = message->elevel == FATAL && MyProc != NULL ? clients[PGRAFT_MY_PROCNO].blocker : 0;
+
+	if (blocker != 0 && message->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN)
+	{
+		message->sqlerrcode = ERRCODE_LOCK_NOT_AVAILABLE;
+		message->message = psprintf("process %d of an application locks the catalog", blocker);
+		message->hint = psprintf("Wait for it, or end it with \"kill -TERM %d\" on the machine of this server. "
+								 "Then repeat the command.",
+								 blocker);
+	}
+	if (previous_log_hook)
+		previous_log_hook(message);
+}
+
 static void
 record_client(Port *port, int status)
 {
@@ -81,6 +108,12 @@ record_client(Port *port, int status)
 	client->superuser = superuser_arg(get_role_oid(port->user_name, true));
 	client->command = client->superuser && strcmp(port->database_name, "postgres") == 0 &&
 					  port->application_name != NULL && strcmp(port->application_name, "pgraft") == 0;
+	client->blocker = 0;
+	if (client->command)
+	{
+		previous_log_hook = emit_log_hook;
+		emit_log_hook = name_blocker;
+	}
 	/* The worker reads this first. */
 	PGRAFT_WRITE(client->pid, MyProcPid);
 }
@@ -99,41 +132,48 @@ pgraft_catalog_locks_install(void)
 
 /* Whether a process has waited too long for a lock that conflicts with no reader and no writer. */
 static bool
-is_locked_out(PGPROC *process)
+is_locked_out(PGPROC *process, int patience_ms)
 {
 	TimestampTz since = (TimestampTz) pg_atomic_read_u64(&process->waitStart);
 
 	return since != 0 && PGRAFT_WAIT_EVENT(process) == (PG_WAIT_LOCK | LOCKTAG_RELATION) &&
 		   process->waitLockMode <= RowExclusiveLock &&
-		   TimestampDifferenceExceeds(since, GetCurrentTimestamp(), PATIENCE_MS);
+		   TimestampDifferenceExceeds(since, GetCurrentTimestamp(), patience_ms);
 }
 
+static bool
+is_application(int pid)
+{
+	for (int i = 0; i < MaxBackends; i++)
+		if (PGRAFT_READ(clients[i].pid) == pid && ProcGlobal->allProcs[i].pid == pid && !clients[i].superuser)
+			return true;
+	return false;
+}
+
+/* Ends the applications that block a login.  If "command" is not NULL, ends the waiting process instead. */
 static void
-end_if_application(int pid)
+resolve(int waiter, volatile Client *command)
 {
 	static int reported = 0;
-
-	for (int i = 0; i < MaxBackends; i++)
-	{
-		if (PGRAFT_READ(clients[i].pid) != pid || ProcGlobal->allProcs[i].pid != pid || clients[i].superuser)
-			continue;
-		if (kill(pid, SIGTERM) == 0 && pid != reported)
-			ereport(LOG, (errmsg("terminating process %d, because it locks the catalog", pid),
-						  errdetail("A login or a command of pgraft waits for this lock.")));
-		reported = pid;
-	}
-}
-
-static void
-end_blockers(int waiter)
-{
 	ArrayType *blockers = DatumGetArrayTypeP(DirectFunctionCall1(pg_blocking_pids, Int32GetDatum(waiter)));
 	const int32 *pids = (const int32 *) ARR_DATA_PTR(blockers);
 
-	/* 0 stands for a prepared transaction. */
 	for (int i = 0; i < ArrayGetNItems(ARR_NDIM(blockers), ARR_DIMS(blockers)); i++)
-		if (pids[i] != 0)
-			end_if_application(pids[i]);
+	{
+		/* 0 stands for a prepared transaction. */
+		if (pids[i] == 0 || !is_application(pids[i]))
+			continue;
+		if (command != NULL)
+		{
+			PGRAFT_WRITE(command->blocker, pids[i]);
+			(void) kill(waiter, SIGTERM);
+			return;
+		}
+		if (kill(pids[i], SIGTERM) == 0 && pids[i] != reported)
+			ereport(LOG, (errmsg("terminating process %d, because it locks the catalog", pids[i]),
+						  errdetail("A login waits for this lock.")));
+		reported = pids[i];
+	}
 }
 
 /* Called in each round of the worker.  The first processes are those of clients. */
@@ -146,12 +186,15 @@ pgraft_catalog_locks_round(void)
 	for (int left = MaxConnections; left > 0; left--)
 	{
 		PGPROC *process = &ProcGlobal->allProcs[next];
-		const volatile Client *client = &clients[next];
+		volatile Client *client = &clients[next];
+		int pid = process->pid;
+		bool logs_in = PGRAFT_READ(client->pid) != pid;
 
 		next = (next + 1) % MaxConnections;
-		if (is_locked_out(process) && (PGRAFT_READ(client->pid) != process->pid || client->command))
+		if (pid != 0 && (logs_in || client->command) &&
+			is_locked_out(process, logs_in ? LOGIN_PATIENCE_MS : COMMAND_PATIENCE_MS))
 		{
-			end_blockers(process->pid);
+			resolve(pid, logs_in ? NULL : client);
 			return;
 		}
 	}

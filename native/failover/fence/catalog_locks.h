@@ -1,4 +1,4 @@
-/* Ends sessions that keep the program pgraft from reading the catalog; see catalog_locks.c. */
+/* Locks on the catalog that block logins or commands; see catalog_locks.c. */
 #ifndef PGRAFT_CATALOG_LOCKS_H
 #define PGRAFT_CATALOG_LOCKS_H
 

@@ -2,12 +2,15 @@ package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.pgraft.harness.Machines.pgraft;
 import static org.pgraft.harness.Machines.recover;
 
 import java.sql.SQLException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
@@ -81,25 +84,25 @@ final class BlockedCommandsTest extends MachinesFixture {
     }
 
     @Test
-    void when_an_application_locks_the_catalog_then_doctor_and_recover_end_only_that_session() throws Exception {
+    void when_an_application_locks_the_catalog_then_commands_name_it_and_only_a_login_ends_it() throws Exception {
         List<TestNode> others = List.of(joined(token), joined(token));
         machines.database().awaitRecordedQuorum();
         try (Session holder = n1.connect("app")) {
             holder.run("BEGIN; LOCK item; SELECT FROM pg_extension, pg_proc, pg_roles LIMIT 1");
-            for (String statement :
-                    List.of("VACUUM FULL pg_proc", "CREATE RULE r AS ON INSERT TO pg_authid DO NOTHING")) {
-                CompletableFuture<SQLException> ended = waitForLock(statement);
-                assertDoctorChecksAll();
-                assertContains(ended.get().getMessage(), "terminating connection");
-            }
+            CompletableFuture<SQLException> ended = waitForLock("CREATE RULE r AS ON INSERT TO pg_authid DO NOTHING");
+            assertDoctorChecksAll();
+            assertContains(ended.get().getMessage(), "terminating connection");
+
+            followHint(waitForLock("VACUUM FULL pg_proc"), "doctor");
+            assertDoctorChecksAll();
             assertEquals(5000, holder.number("SELECT count(*) FROM item"));
 
-            CompletableFuture<SQLException> ended = waitForLock("VACUUM FULL pg_extension");
+            ended = waitForLock("VACUUM FULL pg_proc");
             for (TestNode other : others) {
                 other.kill();
             }
+            followHint(ended, "recover", "--yes");
             assertContains(recover(n1, "--yes"), "n1 is the primary");
-            assertContains(ended.get().getMessage(), "terminating connection");
         }
         awaitWrite(n1);
     }
@@ -136,6 +139,16 @@ final class BlockedCommandsTest extends MachinesFixture {
             assertDoctorChecksAll();
             assertFalse(query.isDone());
         }
+    }
+
+    /** The command fails, and the operator ends the session that it names. */
+    private void followHint(CompletableFuture<SQLException> ended, String... command) throws Exception {
+        String output = Machines.run(n1, command).text();
+        Matcher hint = Pattern.compile("kill -TERM (\\d+)").matcher(output);
+        assertTrue(hint.find(), output);
+        assertFalse(ended.isDone());
+        n1.signal(Long.parseLong(hint.group(1)), "TERM");
+        assertContains(ended.get().getMessage(), "terminating connection");
     }
 
     /** Returns the error that ends the statement. */
