@@ -1,6 +1,6 @@
 /*
  * catalog_locks.c
- *	  Keeps locks of applications on the catalog from blocking logins, or a command without a word.
+ *	  Locks of applications on the catalog that block logins, or commands of the program pgraft.
  *
  * Any role can lock any table or view exclusively, because statements such as CREATE RULE
  * check privileges after the lock.  The owner of a database can also use VACUUM FULL.  A
@@ -45,7 +45,7 @@ typedef struct Client
 	int pid;
 	bool superuser;
 	bool command; /* of the program pgraft, as a superuser in the database postgres */
-	int blocker; /* the worker ends this command because of that process */
+	int blocker;  /* the worker ends this command because of that process */
 } Client;
 
 /* In shared memory. */

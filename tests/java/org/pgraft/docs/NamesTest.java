@@ -65,6 +65,22 @@ final class NamesTest {
     }
 
     @Test
+    void when_c_code_has_a_hook_a_worker_or_a_signal_handler_then_the_page_for_audits_names_it() throws IOException {
+        Pattern change = Pattern.compile("_hook = [a-z]|Register\\w*(Callback|BackgroundWorker)\\(|"
+                + "short_worker_start\\(\"|\\b(sigaction|pqsignal)\\(|RmgrTable\\[");
+        String page = Files.readString(Path.of("docs/explanation/changes-to-postgresql.md"));
+        List<Path> omitted = new ArrayList<>();
+        try (Stream<Path> all = Files.walk(Path.of("native"))) {
+            for (Path file : all.filter(path -> path.toString().endsWith(".c")).toList()) {
+                if (change.matcher(Files.readString(file)).find() && !page.contains("`" + file + "`")) {
+                    omitted.add(file);
+                }
+            }
+        }
+        assertEquals(List.of(), omitted);
+    }
+
+    @Test
     void when_a_page_names_a_tool_command_then_it_exists_with_these_options() {
         check(Pattern.compile("(?:`|[#$;&] |sudo )" + CALL), 40, call -> exists(call.group(1)));
         assertEquals(

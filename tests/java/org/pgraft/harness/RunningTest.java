@@ -21,7 +21,8 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * test does not apply to extensions, so images and releases are built here.
  */
 public final class RunningTest
-        implements ExecutionCondition, BeforeTestExecutionCallback,
+        implements ExecutionCondition,
+                BeforeTestExecutionCallback,
                 BeforeAllCallback,
                 BeforeEachCallback,
                 AfterTestExecutionCallback,

@@ -113,7 +113,8 @@ final class HandOverCrashTest extends CommitFixture {
         } catch (SQLException e) {
             return e.getSQLState().equals(RETRY)
                     && e instanceof PSQLException refusal
-                    && "pgraft_switchover".equals(refusal.getServerErrorMessage().getConstraint());
+                    && "pgraft_switchover"
+                            .equals(refusal.getServerErrorMessage().getConstraint());
         }
     }
 
