@@ -13,7 +13,7 @@ import org.pgraft.node.runtime.BootClock;
  */
 final class BackgroundTasks {
     private final MachineAccess machine;
-    private final KnownCluster known;
+    private final ClusterKnowledge known;
     private final BootClock clock;
     private boolean wasReceiving;
 

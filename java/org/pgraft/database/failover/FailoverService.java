@@ -55,7 +55,7 @@ public final class FailoverService {
     private final LeaderLease lease;
     private final BootClock clock;
     private final Rounds rounds;
-    private final KnownCluster known;
+    private final ClusterKnowledge known;
 
     private final Observer observer;
     private final BackgroundTasks background;
@@ -102,7 +102,7 @@ public final class FailoverService {
         this.clock = clock;
         final FailoverSettings settings = options.settings();
         rounds = new Rounds(this::round, clock);
-        known = new KnownCluster(options.self().node(), group, rounds::request);
+        known = new ClusterKnowledge(options.self().node(), group, rounds::request);
         final RoundContext context = new RoundContext(options, machine, group, known, rounds, clock);
         machine.config().onChange(rounds::request);
         machine.cutovers().onChange(rounds::request);

@@ -19,7 +19,7 @@ import org.pgraft.node.runtime.BootClock;
 final class Leading {
     private final RoundContext context;
     private final ClusterAccess group;
-    private final KnownCluster known;
+    private final ClusterKnowledge known;
     private final LeaderLease lease;
     private final BootClock clock;
     private final FailoverLeader leader;

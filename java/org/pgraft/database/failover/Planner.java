@@ -22,7 +22,7 @@ import org.pgraft.database.switchover.SuccessorCheck;
  */
 final class Planner {
     private final RoundContext context;
-    private final KnownCluster known;
+    private final ClusterKnowledge known;
     private final Observer observer;
     private final NewGeneration generation;
     private final PlannedRestarts restarts;

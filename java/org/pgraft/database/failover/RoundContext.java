@@ -10,7 +10,7 @@ record RoundContext(
         FailoverService.Options options,
         MachineAccess machine,
         ClusterAccess group,
-        KnownCluster known,
+        ClusterKnowledge known,
         Rounds rounds,
         BootClock clock) {
     /** The id of this node. */

@@ -19,7 +19,7 @@ import org.pgraft.store.VersionedRecord;
  *
  * <p>Threads: that of the rounds calls {@link #readState} and {@link #propose}; any thread may call the rest.
  */
-final class KnownCluster {
+final class ClusterKnowledge {
     private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     private final int self;
@@ -30,7 +30,7 @@ final class KnownCluster {
     private CompletableFuture<ByteBuffer> proposal = CompletableFuture.completedFuture(null);
 
     /** @param requestRound called when a proposal was accepted */
-    KnownCluster(int self, ClusterAccess group, Runnable requestRound) {
+    ClusterKnowledge(int self, ClusterAccess group, Runnable requestRound) {
         this.self = self;
         this.group = group;
         this.requestRound = requestRound;
