@@ -58,10 +58,10 @@ oldest_wal(void)
 /*
  * Checks the configuration files for the next reload or start.  After a syntax error or
  * an unknown name, PostgreSQL ignores all settings, and a new primary could not change
- * its quorum; see quorum.c.  "error" is set only for PGRAFT_PROBLEM_PREVENTS_START.
+ * its quorum; see quorum.c.
  */
 static PgraftServerProblem
-find_config_problem(bool at_once, const char **error)
+find_config_problem(bool at_once)
 {
 	ConfigVariable *settings;
 
@@ -73,8 +73,7 @@ find_config_problem(bool at_once, const char **error)
 			return PGRAFT_PROBLEM_INVALID_FILES;
 	if (!pgraft_guard_accepts(settings))
 		return PGRAFT_PROBLEM_NO_FAILOVER;
-	*error = pgraft_start_check(settings);
-	return *error == NULL ? PGRAFT_PROBLEM_NONE : PGRAFT_PROBLEM_PREVENTS_START;
+	return pgraft_start_check_has_failed(settings) ? PGRAFT_PROBLEM_PREVENTS_START : PGRAFT_PROBLEM_NONE;
 }
 
 /* Checks the configuration files once per second, and when a trial start has ended. */
@@ -83,16 +82,14 @@ pgraft_find_problem(bool standby, bool restarting)
 {
 	static int64 due = 0;
 	static PgraftServerProblem found = PGRAFT_PROBLEM_NONE;
-	static char reported[1024] = "";
 	bool tried = pgraft_start_check_round(restarting);
 
 	if (tried || pgraft_boottime() > due)
 	{
 		PgraftServerProblem before = found;
-		const char *error = "";
 
 		/* The cache notices new or empty files only after seconds.  A restart must not rely on it. */
-		found = find_config_problem(tried || restarting, &error);
+		found = find_config_problem(tried || restarting);
 		due = pgraft_boottime() + PGRAFT_NS_PER_S;
 		if (found == PGRAFT_PROBLEM_INVALID_FILES && before != found)
 			ereport(
@@ -105,13 +102,6 @@ pgraft_find_problem(bool standby, bool restarting)
 					(errcode(ERRCODE_CONFIG_FILE_ERROR), errmsg("the configuration files turn off pgraft or failover"),
 					 errdetail("This server is a member of a cluster, and would not start again."),
 					 errhint("Add pgraft to shared_preload_libraries, and set pgraft.failover = on.")));
-		/* There can be several errors, and each is shown when those before it are corrected. */
-		if (found == PGRAFT_PROBLEM_PREVENTS_START && strncmp(error, reported, sizeof(reported) - 1) != 0)
-			ereport(WARNING, (errcode(ERRCODE_CONFIG_FILE_ERROR),
-							  errmsg("this server would not start again, because of an error in its configuration"),
-							  errdetail_internal("%s", error),
-							  errhint("Correct it. Until then, this server does not restart, so a switchover waits.")));
-		strlcpy(reported, found == PGRAFT_PROBLEM_PREVENTS_START ? error : "", sizeof(reported));
 	}
 	if (found != PGRAFT_PROBLEM_NONE)
 		return found;

@@ -107,9 +107,9 @@ start(Run *run)
 	run->started_ns = pgraft_boottime();
 	set_result(run, "", "the process has ended without a result");
 	argument = Int64GetDatum(run->number * PGRAFT_QUERIES + run->purpose);
-	/* Standbys can wait for the repair, so each round tries again. */
+	/* The other purposes try again in each round, until the engine gives up. */
 	if (!pgraft_short_worker_start("pgraft query", "pgraft_query_main", argument, &run->process) &&
-		run->purpose != PGRAFT_QUERY_ROLES)
+		run->purpose == PGRAFT_QUERY_REQUIREMENTS)
 		fail(run, "all of max_worker_processes are in use");
 	MemoryContextSwitchTo(context);
 }
@@ -148,7 +148,8 @@ pgraft_query_round(void)
 	static Run runs[PGRAFT_QUERIES];
 	bool awaited = false;
 
-	for (int i = 0; i < PGRAFT_QUERIES; i++)
+	/* The later purposes are more urgent, and get a free process first. */
+	for (int i = PGRAFT_QUERIES - 1; i >= 0; i--)
 	{
 		runs[i].purpose = i;
 		awaited |= advance(&runs[i]) && page(&runs[i])->awaited != 0;

@@ -71,6 +71,18 @@ typedef struct PgraftMaintenance
 	int64 limits_wal; /* primary: see limits.c; PG_INT64_MAX: not known yet */
 } PgraftMaintenance;
 
+/* Trial starts; see failover/restart/start_check.c. */
+typedef struct PgraftTrial
+{
+	/* Written by the worker. */
+	int64 due_ns;	  /* the files have changed, so a trial shall begin after this time */
+	int64 restart_ns; /* when the restart was ordered; 0 if none is */
+
+	/* Written by the engine, in this order. */
+	int64 failed;
+	int64 result_ns; /* when that trial has begun */
+} PgraftTrial;
+
 /* What poolers learn from this server; see sql/pooler_funcs.c.  Written by the engine. */
 typedef struct PgraftMembership
 {
@@ -374,6 +386,7 @@ typedef struct PgraftFailover
 	PgraftDatabaseCheck database_check;
 	PgraftHandOver hand_over;
 	PgraftMaintenance maintenance;
+	PgraftTrial trial;
 	PgraftMembership membership;
 
 	/* Not used by the engine. */

@@ -6,13 +6,13 @@
  * check privileges after the lock.  The owner of a database can also use VACUUM FULL.  A
  * request that only waits for the lock has the same effect, because readers wait behind it.
  *
- * No role may keep standbys or poolers from logging in, so a session that blocks an
- * authentication is ended.  A command of the program pgraft can be repeated.  It fails instead,
- * and names the session.
+ * No role may keep standbys or poolers from logging in.  Logins to all databases read the shared
+ * catalogs, and no application has a reason to lock them.  So such a session is ended.  A command
+ * of the program pgraft can be repeated.  If it waits for another catalog, it fails instead, and
+ * names the session.
  *
- * The program reads no tables of users in the database postgres, and a login reads only
- * shared catalogs before its authentication.  So locks on the tables of an application have
- * neither effect.
+ * The program reads no tables of users in the database postgres.  So locks on the tables of an
+ * application have neither effect.
  *
  * Threads: a session during its login; the worker's main thread for pgraft_catalog_locks_round().
  * Locks: those of the lock manager, only while such a process waits.
@@ -141,6 +141,15 @@ is_locked_out(PGPROC *process, int patience_ms)
 		   TimestampDifferenceExceeds(since, GetCurrentTimestamp(), patience_ms);
 }
 
+/* PostgreSQL reuses the memory of locks, but never frees it. */
+static bool
+awaits_shared_catalog(const volatile PGPROC *process)
+{
+	const LOCK *lock = process->waitLock;
+
+	return lock != NULL && lock->tag.locktag_field1 == InvalidOid;
+}
+
 static bool
 is_application(int pid)
 {
@@ -171,30 +180,30 @@ resolve(int waiter, volatile Client *command)
 		}
 		if (kill(pids[i], SIGTERM) == 0 && pids[i] != reported)
 			ereport(LOG, (errmsg("terminating process %d, because it locks the catalog", pids[i]),
-						  errdetail("A login waits for this lock.")));
+						  errdetail("Logins would wait for this lock.")));
 		reported = pids[i];
 	}
 }
 
-/* Called in each round of the worker.  The first processes are those of clients. */
+/* Called in each round of the worker. */
 void
 pgraft_catalog_locks_round(void)
 {
 	static int next = 0;
 
 	/* The search for blockers stops all lock requests, so the waiting processes take turns. */
-	for (int left = MaxConnections; left > 0; left--)
+	for (int left = MaxBackends; left > 0; left--)
 	{
 		PGPROC *process = &ProcGlobal->allProcs[next];
 		volatile Client *client = &clients[next];
 		int pid = process->pid;
-		bool logs_in = PGRAFT_READ(client->pid) != pid;
+		bool shared = awaits_shared_catalog(process);
 
-		next = (next + 1) % MaxConnections;
-		if (pid != 0 && (logs_in || client->command) &&
-			is_locked_out(process, logs_in ? LOGIN_PATIENCE_MS : COMMAND_PATIENCE_MS))
+		next = (next + 1) % MaxBackends;
+		if (pid != 0 && (shared || (PGRAFT_READ(client->pid) == pid && client->command)) &&
+			is_locked_out(process, shared ? LOGIN_PATIENCE_MS : COMMAND_PATIENCE_MS))
 		{
-			resolve(pid, logs_in ? NULL : client);
+			resolve(pid, shared ? NULL : client);
 			return;
 		}
 	}

@@ -270,6 +270,9 @@ pgraft_hand_over_round(bool wanted)
 	bool may_proceed = failover->stopping != 0 || !PGRAFT_PREVENTS_START(failover->problem);
 	PgraftHandOverStep last = wanted ? PGRAFT_READ(failover->hand_over.last) : PGRAFT_HAND_OVER_NONE;
 
+	/* The engine has given this order before it saw that the server is closed. */
+	if (last != PGRAFT_HAND_OVER_NONE && progress.step > PGRAFT_HAND_OVER_POOLERS)
+		last = PGRAFT_HAND_OVER_RESTART;
 	if (is_overdue(now))
 	{
 		ereport(LOG, (errmsg("postponing the switchover"), progress.step == PGRAFT_HAND_OVER_RESTART ?
@@ -279,11 +282,7 @@ pgraft_hand_over_round(bool wanted)
 		progress.state = PGRAFT_STEP_OVERDUE;
 	}
 	else if (progress.step > last && progress.step != PGRAFT_HAND_OVER_RESTART)
-	{
-		if (last == PGRAFT_HAND_OVER_NONE)
-			ereport(LOG, (errmsg("this server remains the primary")));
 		go_back(failover, last);
-	}
 	else if (progress.step == PGRAFT_HAND_OVER_NONE && last == PGRAFT_HAND_OVER_NONE)
 		progress.state = PGRAFT_STEP_DONE;
 	while ((progress.state = check(failover, now)) == PGRAFT_STEP_DONE && progress.step < last && may_proceed)

@@ -7,7 +7,7 @@
 /* Set for a trial start.  Its value is the real data directory. */
 #define PGRAFT_TRIAL_VARIABLE "PGRAFT_TRIAL_START"
 
-extern const char *pgraft_start_check(const ConfigVariable *settings);
+extern bool pgraft_start_check_has_failed(const ConfigVariable *settings);
 extern char *pgraft_start_check_command(void);
 extern bool pgraft_start_check_round(bool restarting);
 extern bool pgraft_start_check_is_pending(void);

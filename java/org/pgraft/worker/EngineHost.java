@@ -18,6 +18,7 @@ import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.config.Fallback;
 import org.pgraft.database.config.ServerValues;
+import org.pgraft.database.config.StartCheck;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Op;
@@ -54,6 +55,7 @@ import org.pgraft.worker.shmem.SharedLayout;
 import org.pgraft.worker.shmem.SharedMemory;
 import org.pgraft.worker.shmem.SlotTable;
 import org.pgraft.worker.shmem.StatusPage;
+import org.pgraft.worker.shmem.TrialPage;
 import org.pgraft.worker.shmem.WatchBell;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -86,6 +88,7 @@ final class EngineHost {
     private final WatchBell bell;
     private final FailoverPage failover;
     private final PoolerPage poolers;
+    private final StartCheck startCheck;
     private final SlotTable.Handler handler = this::handle;
     private final AtomicBoolean mustRestart = new AtomicBoolean();
     private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();
@@ -124,6 +127,7 @@ final class EngineHost {
         this.bell = new WatchBell(memory, server::wakeWorker);
         this.failover = new FailoverPage(memory, layout, server::wakeWorker);
         this.poolers = new PoolerPage(memory, layout);
+        this.startCheck = new StartCheck(new TrialPage(memory, layout.failover(), server::wakeWorker));
     }
 
     void boot(List<String> lines) {
@@ -265,6 +269,9 @@ final class EngineHost {
         pauses.roundStarted(now);
         failover.check(now);
         failover.queries().tick(settings, now, System.currentTimeMillis());
+        if (settings.failover().enabled()) {
+            startCheck.tick(settings, now);
+        }
         final PgraftTick seen = checkIsDue(now) ? checkEngine(now) : PgraftTick.CONTINUE;
         if (seen == PgraftTick.CONTINUE && started && engine.failure().isEmpty()) {
             slots.takeReady(handler);

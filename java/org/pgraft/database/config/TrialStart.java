@@ -84,24 +84,9 @@ record TrialStart(Settings settings, ManagedFiles files) {
 
     private static Map<String, ServerSetting> execute(Program trial, Path result)
             throws ConfigException, IOException, InterruptedException {
-        // Relative paths on the command line start where the server was started.
-        final Path directory = Optional.ofNullable(System.getenv("PWD"))
-                .map(Path::of)
-                .filter(Files::isExecutable)
-                .orElse(Path.of("/"));
-        // The script has its own time limit, and must remove its directory.
-        final Program.Captured captured = trial.in(directory)
-                .with("PGRAFT_TRIAL_RESULT", result.toString())
-                .withInheritedLocale()
-                .withDefaultSignals()
-                .inOwnSession()
-                .capture();
-        final String output = captured.output();
-        if (output.startsWith("-")) {
-            throw new ConfigException(reason(output.substring(1)), "");
-        }
-        if (!output.startsWith("+")) {
-            throw new IOException("could not run a trial start: " + (output + " " + captured.errors()).strip());
+        final Optional<String> error = error(trial.with("PGRAFT_TRIAL_RESULT", result.toString()));
+        if (error.isPresent()) {
+            throw new ConfigException(error.get(), "");
         }
         final Map<String, ServerSetting> found =
                 ServerSetting.parse(Settings.fields(new String(Files.readAllBytes(result), StandardCharsets.UTF_8)));
@@ -110,6 +95,30 @@ record TrialStart(Settings settings, ManagedFiles files) {
         }
         checkContainer(found.get("shared_memory_size").value());
         return found;
+    }
+
+    /**
+     * Returns why the server would not start.
+     *
+     * @throws IOException if there was no trial
+     */
+    static Optional<String> error(Program trial) throws IOException, InterruptedException {
+        // Relative paths on the command line start where the server was started.
+        final Path directory = Optional.ofNullable(System.getenv("PWD"))
+                .map(Path::of)
+                .filter(Files::isExecutable)
+                .orElse(Path.of("/"));
+        // The script has its own time limit, and must remove its directory.
+        final Program.Captured captured = trial.in(directory)
+                .withInheritedLocale()
+                .withDefaultSignals()
+                .inOwnSession()
+                .capture();
+        final String output = captured.output();
+        if (!output.startsWith("+") && !output.startsWith("-")) {
+            throw new IOException("could not run a trial start: " + (output + " " + captured.errors()).strip());
+        }
+        return output.startsWith("-") ? Optional.of(reason(output.substring(1))) : Optional.empty();
     }
 
     /** Removes from the log of a trial what does not help. */

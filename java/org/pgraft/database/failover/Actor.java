@@ -45,6 +45,7 @@ final class Actor {
     /** @param desired the decision of the rules, on which the plan is based */
     void act(Observation seen, Optional<ServerPlan> plan, Desired desired) {
         protect(seen);
+        steps.round(plan.map(ServerPlan::action));
         if (plan.isPresent()) {
             primary.see(seen.view());
             describeCluster(seen);
@@ -97,7 +98,6 @@ final class Actor {
         });
         server.maintenance().analyzing(plan.analyzing());
         server.maintenance().restart(plan.restarts());
-        steps.round(plan.action());
         server.apply(plan.promised(), plan.action(), plan.upstream());
     }
 

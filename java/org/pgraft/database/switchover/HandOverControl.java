@@ -21,6 +21,8 @@ public final class HandOverControl {
     private final PostgresServer server;
     private HandOverDecision decision = HandOverDecision.NONE;
 
+    private Action action = Action.NONE;
+
     /** Empty without a handover. */
     private Optional<Progress> progress = Optional.empty();
 
@@ -28,18 +30,26 @@ public final class HandOverControl {
         this.server = server;
     }
 
-    /** Called with each action, before the server gets it. */
-    public void round(Action action) {
+    /**
+     * Called in each round, before the server gets its action.
+     *
+     * @param next empty if the server keeps its last action; the time limits still apply
+     */
+    public void round(Optional<Action> next) {
+        action = next.orElse(action);
         if (action == Action.HAND_OVER || action == Action.DRAIN) {
-            server.handOver().progress().ifPresent(found -> decide(found, action));
+            server.handOver().progress().ifPresent(this::decide);
         } else {
+            if (progress.filter(last -> last.step() != Step.RESTART).isPresent() && action == Action.NONE) {
+                LOG.warn("this server remains the primary");
+            }
             decision = HandOverDecision.NONE;
             progress = Optional.empty();
         }
         server.handOver().order(decision.order());
     }
 
-    private void decide(Progress found, Action action) {
+    private void decide(Progress found) {
         progress = Optional.of(found);
         decision = decision.next(
                 found,

@@ -72,7 +72,10 @@ public record HandOverDecision(Order order, long begunNanos, int resumes, long h
     /** The next decision while the server shall hand over. */
     public HandOverDecision next(Progress progress, Situation situation) {
         final long now = progress.seenNanos();
-        if (progress.step() == Step.RESTART || (now < heldUntilNanos && !situation.stopping())) {
+        final boolean closed = progress.step().compareTo(Step.POOLERS) > 0;
+        // The poolers can have paused just before the order to resume.
+        final boolean held = now < heldUntilNanos && !situation.stopping() && (isPostponed() || !closed);
+        if (progress.step() == Step.RESTART || held) {
             return with(order, "");
         }
         if (progress.state() == State.OVERDUE && !situation.stopping()) {
@@ -81,7 +84,6 @@ public record HandOverDecision(Order order, long begunNanos, int resumes, long h
         if (!situation.wouldStart() && !situation.stopping()) {
             return postponed(now, "this server would not start again, because of an error in its configuration");
         }
-        final boolean closed = progress.step().compareTo(Step.POOLERS) > 0;
         final Order proceed = Order.upTo(situation.mayClose() || closed ? Step.RESTART : Step.POOLERS);
         if (order.last() == Step.NONE) {
             return new HandOverDecision(proceed, now, 0, 0, "");

@@ -284,11 +284,12 @@ public final class Session implements AutoCloseable {
      */
     public Optional<String> attempt(String format, Object... values) {
         rows("BEGIN");
+        // The server would end this session after 3 seconds; see catalog_locks.c.
         rows("SET LOCAL lock_timeout = '2s'");
         try {
             command(format, values);
         } catch (ToolException e) {
-            if (e.sqlState() == null || !IN_USE.contains(e.sqlState())) {
+            if (e.status() != ExitStatus.FAILED || e.sqlState() == null || !IN_USE.contains(e.sqlState())) {
                 throw e;
             }
             rows("ROLLBACK");

@@ -34,7 +34,8 @@ final class SimulatedHandOver implements HandOverSteps {
     /** Called in each tick of a primary. Returns whether it shuts down now. */
     boolean tick(boolean wanted) {
         seenNanos = machine.member.nanos();
-        final Step last = wanted ? order.last() : Step.NONE;
+        final Step ordered = wanted ? order.last() : Step.NONE;
+        final Step last = ordered != Step.NONE && step.compareTo(Step.POOLERS) > 0 ? Step.RESTART : ordered;
         if (step.compareTo(last) > 0) {
             begin(last.compareTo(Step.TRIAL) >= 0 ? Step.TRIAL : Step.NONE);
         }

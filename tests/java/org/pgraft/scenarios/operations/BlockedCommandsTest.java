@@ -88,16 +88,20 @@ final class BlockedCommandsTest extends MachinesFixture {
         List<TestNode> others = List.of(joined(token), joined(token));
         machines.database().awaitRecordedQuorum();
         try (Session holder = n1.connect("app")) {
-            holder.run("BEGIN; LOCK item; SELECT FROM pg_extension, pg_proc, pg_roles LIMIT 1");
-            CompletableFuture<SQLException> ended = waitForLock("CREATE RULE r AS ON INSERT TO pg_authid DO NOTHING");
-            assertDoctorChecksAll();
-            assertContains(ended.get().getMessage(), "terminating connection");
+            holder.run("BEGIN; LOCK item; SELECT FROM pg_extension, pg_proc, pg_roles, pg_database, pg_db_role_setting LIMIT 1");
+            // A login reads the first before its authentication, and the others after it.
+            for (String shared : List.of("pg_authid", "pg_database", "pg_db_role_setting")) {
+                CompletableFuture<SQLException> ended =
+                        waitForLock("CREATE RULE r AS ON INSERT TO " + shared + " DO NOTHING");
+                assertEquals(5000, n1.number("SELECT count(*) FROM item"));
+                assertContains(ended.get().getMessage(), "terminating connection");
+            }
 
             followHint(waitForLock("VACUUM FULL pg_proc"), "doctor");
             assertDoctorChecksAll();
             assertEquals(5000, holder.number("SELECT count(*) FROM item"));
 
-            ended = waitForLock("VACUUM FULL pg_proc");
+            CompletableFuture<SQLException> ended = waitForLock("VACUUM FULL pg_proc");
             for (TestNode other : others) {
                 other.kill();
             }

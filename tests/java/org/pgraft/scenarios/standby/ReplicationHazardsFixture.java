@@ -76,7 +76,7 @@ abstract class ReplicationHazardsFixture extends ClusterTest {
     }
 
     static void orderPostponedSwitchover(FailoverCluster cluster, TestNode primary) throws Exception {
-        String postponed = "This server would not start again";
+        String postponed = "postponing the switchover: this server would not start again";
         long before = primary.logged(postponed);
         run(cluster, "SELECT pgraft_switchover()");
         Await.until("the switchover is postponed", () -> primary.logged(postponed) > before);

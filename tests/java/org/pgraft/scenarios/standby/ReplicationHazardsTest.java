@@ -233,7 +233,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
         primary.host().run("mkdir", "-p", directory).orFail("mkdir");
         primary.set("include_dir", directory);
         primary.reload();
-        String postponed = "This server would not start again";
+        String postponed = "postponing the switchover: this server would not start again";
         long before = primary.logged(postponed);
         PausedProcess checkpointer = PausedProcess.switchover(primary);
         String waits = "SELECT detail LIKE '%waiting for a checkpoint' FROM pgraft.failover_status WHERE name = ?";
@@ -266,7 +266,7 @@ final class ReplicationHazardsTest extends ReplicationHazardsFixture {
                 "shared_buffers = '4TB'", "which is more than the memory of this machine",
                 "unix_socket_directories = '/no/such/directory'", "cannot write to directory \"/no/such/directory\"",
                 "listen_addresses = '192.0.2.1'", "this machine does not have the address \"192.0.2.1\"",
-                "ssl_cert_file = 'missing.crt'", "FATAL:  could not load server certificate file");
+                "ssl_cert_file = 'missing.crt'", "configuration: could not load server certificate file");
         for (Map.Entry<String, String> error : errors.entrySet()) {
             primary.rows("ALTER SYSTEM RESET ALL");
             primary.rows("ALTER SYSTEM SET " + error.getKey());
