@@ -80,7 +80,8 @@
 	OP(CONFIG_CHANGE, "config_change", 58) \
 	OP(CONFIG_STATUS, "config_status", 59) \
 	OP(CONFIG_HISTORY, "config_history", 60) \
-	OP(RECOVER, "recover", 61)
+	OP(RECOVER, "recover", 61) \
+	OP(CHECK_PORT, "check_port", 62)
 
 typedef enum PgraftOp
 {

@@ -13,6 +13,7 @@
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"
 #include "funcapi.h"
+#include "libpq/pqformat.h"
 #include "storage/fd.h"
 #include "utils/builtins.h"
 #include "utils/guc.h"
@@ -27,7 +28,6 @@
 #include "shmem/request.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
-#include "sql/check_port.h"
 #include "sql/failover_funcs.h"
 #include "sql/named_rows.h"
 #include "sql/rows.h"
@@ -46,6 +46,7 @@ PG_FUNCTION_INFO_V1(pgraft_restart_cancel);
 PG_FUNCTION_INFO_V1(pgraft_primary);
 PG_FUNCTION_INFO_V1(pgraft_failover_status);
 PG_FUNCTION_INFO_V1(pgraft_failover_history);
+PG_FUNCTION_INFO_V1(pgraft_check_port);
 PG_FUNCTION_INFO_V1(pgraft_check_replication);
 PG_FUNCTION_INFO_V1(pgraft_free_disk_space);
 PG_FUNCTION_INFO_V1(pgraft_archiving_failed);
@@ -453,6 +454,33 @@ pgraft_other_servers(void)
 	return others;
 }
 
+/* Returns why this machine cannot connect to a TCP port, or NULL. */
+static char *
+port_error(const char *host, int32 port)
+{
+	StringInfoData request;
+	PgraftResponse response;
+	char *error;
+
+	pgraft_wire_begin(&request, PGRAFT_OP_CHECK_PORT);
+	pgraft_wire_put_bytes(&request, (PgraftBytes) {host, (int) strlen(host)});
+	pq_sendint32(&request, port);
+	response = pgraft_call(&request, 0);
+	error = pgraft_wire_get_text(&response);
+	pgraft_wire_close(&response);
+	return error[0] == '\0' ? NULL : error;
+}
+
+Datum
+pgraft_check_port(PG_FUNCTION_ARGS)
+{
+	const char *error = port_error(text_to_cstring(PG_GETARG_TEXT_PP(0)), PG_GETARG_INT32(1));
+
+	if (error == NULL)
+		PG_RETURN_NULL();
+	PG_RETURN_TEXT_P(cstring_to_text(error));
+}
+
 Datum
 pgraft_check_replication(PG_FUNCTION_ARGS)
 {
@@ -472,7 +500,7 @@ pgraft_check_replication(PG_FUNCTION_ARGS)
 		if (server->conninfo == NULL)
 			continue;
 		/* The login would wait for minutes if a firewall drops the packets. */
-		error = pgraft_port_error(server->host, server->port);
+		error = port_error(server->host, pg_strtoint32(server->port));
 		reachable = error == NULL;
 		if (!reachable)
 			error = psprintf("could not connect to port %s of %s: %s", server->port, server->host, error);

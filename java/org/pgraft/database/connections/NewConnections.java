@@ -8,7 +8,9 @@ import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.pgraft.consensus.peer.ConnectionFailure;
@@ -19,6 +21,7 @@ import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.datadir.SourceServer;
+import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.os.HostPort;
@@ -41,7 +44,10 @@ public record NewConnections(
         Supplier<String> role)
         implements ConnectionProbe {
 
-    private static final int CONNECT_MILLIS = 3000;
+    /** The kernel repeats a lost packet after one second. {@code pgraft_doctor()} waits for three. */
+    private static final int CONNECT_MILLIS = 2000;
+
+    private static final Executor BLOCKING = EngineThreads.blocking("pgraft-port-check");
     private static final int RESPONSE_SECONDS = 10;
 
     @Override
@@ -117,6 +123,20 @@ public record NewConnections(
                 throw e;
             }
         }
+    }
+
+    /** Returns why no address of a host accepts a connection; empty if one does. Does not block. */
+    public static CompletableFuture<String> portError(InetSocketAddress address) {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    try {
+                        connect(address);
+                        return "";
+                    } catch (IOException | InterruptedException e) {
+                        return String.valueOf(e.getMessage());
+                    }
+                },
+                BLOCKING);
     }
 
     /** Returns the first IP address of the host that accepts a connection. */

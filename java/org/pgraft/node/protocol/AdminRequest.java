@@ -108,6 +108,9 @@ public sealed interface AdminRequest extends Request {
     /** Tests this node. Response: passed (1), report. */
     record Test() implements AdminRequest {}
 
+    /** Connects to a TCP port, and sends nothing. Body: host, port (4). Response: the error, or an empty text. */
+    record CheckPort(String host, int port) implements AdminRequest {}
+
     /** Turns debug messages on or off. Body: 1 or 0 (1). */
     record SetDebug(boolean enabled) implements AdminRequest {}
 

@@ -130,6 +130,7 @@ public sealed interface Op {
         CONFIG_STATUS(59, ConfigRequest.Status.class, in -> new ConfigRequest.Status()),
         CONFIG_HISTORY(60, ConfigRequest.History.class, in -> new ConfigRequest.History()),
         RECOVER(61, AdminRequest.Recover.class, in -> new AdminRequest.Recover(in.text())),
+        CHECK_PORT(62, AdminRequest.CheckPort.class, in -> new AdminRequest.CheckPort(in.text(), in.i32())),
         TEST(47, AdminRequest.Test.class, in -> new AdminRequest.Test()),
         SET_DEBUG(48, AdminRequest.SetDebug.class, in -> new AdminRequest.SetDebug(in.flag())),
         SNAPSHOT(50, AdminRequest.Snapshot.class, in -> new AdminRequest.Snapshot()),

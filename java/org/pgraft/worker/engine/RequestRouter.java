@@ -1,5 +1,6 @@
 package org.pgraft.worker.engine;
 
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -12,6 +13,7 @@ import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.consensus.proposal.PendingProposal;
 import org.pgraft.consensus.proposal.ProposalQueue;
 import org.pgraft.database.config.ConfigRequests;
+import org.pgraft.database.connections.NewConnections;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Op;
@@ -34,7 +36,8 @@ import org.pgraft.store.Store;
  */
 final class RequestRouter {
     /** The operations of a node that is not a member of a cluster. */
-    private static final Set<Op> WITHOUT_CLUSTER = Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY);
+    private static final Set<Op> WITHOUT_CLUSTER =
+            Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY, Op.Local.CHECK_PORT);
 
     private final RaftGroup raft;
     private final CurrentStore store;
@@ -213,10 +216,19 @@ final class RequestRouter {
             case SEND_CREDENTIALS -> credentials.send();
             case CONFIG_CHANGE, CONFIG_STATUS, CONFIG_HISTORY -> config.submit((ConfigRequest) request, deadlineNanos);
             case RECOVER -> throw new IllegalArgumentException("the engine itself carries out " + op);
+            case CHECK_PORT -> checkPort((AdminRequest.CheckPort) request);
             case TEST -> selfTest.run(deadlineNanos);
             // The worker carries it out: only the worker knows the server log.
             case SET_DEBUG ->
                 Responses.failed(Errors.badArgument("the engine does not support set_debug requests", ""));
         };
+    }
+
+    private static CompletableFuture<ByteBuffer> checkPort(AdminRequest.CheckPort request) {
+        if (request.port() < 1 || request.port() > 65535) {
+            return Responses.failed(Errors.badArgument("port must be between 1 and 65535", ""));
+        }
+        return NewConnections.portError(InetSocketAddress.createUnresolved(request.host(), request.port()))
+                .thenApply(error -> Responses.begin().text(error).done());
     }
 }
