@@ -34,7 +34,7 @@ LINKER_FLAGS := -Wl,-z,relro -Wl,-z,now $(filter -Wl$(comma)-z$(comma)%,$(PG_FLA
 
 TARGET := target/pg$(or $(PG_MAJOR),none)
 SOURCES := pom.xml scripts/generate_messages packaging/downloads.sha256 packaging/installed/pgraft \
-	$(shell find native java sql/doctor.sql -type f 2>/dev/null)
+	$(shell find native java sql/health.sql -type f 2>/dev/null)
 # Maven and the scenarios leave more CPU time to the servers and the compilers without Java's optimizing compiler.
 LIGHT_JVM := -XX:TieredStopAtLevel=1 -XX:+UseSerialGC
 export MAVEN_OPTS ?= $(LIGHT_JVM)

@@ -86,6 +86,7 @@ nav:
       - Settings: reference/settings.md
       - Metrics: reference/metrics.md
       - Events: reference/events.md
+      - Findings: reference/findings.md
       - Command line: reference/command-line.md
       - Error codes: reference/errors.md
       - What version 1.x keeps: reference/stability.md

@@ -231,7 +231,7 @@
         <directory>sql</directory>
         <targetPath>org/pgraft/tool/doctor</targetPath>
         <includes>
-          <include>doctor.sql</include>
+          <include>health.sql</include>
         </includes>
       </resource>
     </resources>

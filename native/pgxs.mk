@@ -5,7 +5,7 @@ EXTENSION = pgraft
 DATA = $(wildcard sql/pgraft--*--*.sql)
 # The script of CREATE EXTENSION consists of these files, in this order.
 SCRIPT_PARTS = $(patsubst %,sql/%.sql,schema cluster backup status log keys views leases locks events key_grants \
-	failover poolers config cutover doctor)
+	failover poolers config cutover health)
 INSTALLED_SCRIPT = $(DESTDIR)$(datadir)/extension/pgraft--1.0.sql
 TESTS = $(sort $(wildcard tests/regress/sql/*.sql))
 REGRESS = $(patsubst tests/regress/sql/%.sql,%,$(TESTS))

@@ -89,11 +89,11 @@ groups:
           summary: 'The pooler {{ $labels.pooler }} of {{ $labels.job }} is paused or does not respond'
           description: Its clients may not reach the primary. pgraft doctor says what to do.
       - alert: PgraftProblemsFound
-        expr: max by (job) (pgraft_doctor_problems) > 0
+        expr: max by (job, code) (pgraft_findings{severity!="note"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The checks of {{ $labels.job }} have found problems'
+          summary: '{{ $labels.job }} has a problem with the code {{ $labels.code }}'
           description: pgraft doctor and the status pages show them, and say what to do.
       - alert: PgraftMemberUnreachable
         expr: min by (job, node_id) (pgraft_peer_reachable) == 0

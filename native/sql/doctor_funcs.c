@@ -1,6 +1,6 @@
 /*
  * doctor_funcs.c
- *	  Runs the checks in sql/doctor.sql.
+ *	  Runs the checks in sql/health.sql.
  *
  * Each check has a subtransaction and a time limit.  If it fails, that is a finding, and
  * the other checks still run.  PL/pgSQL cannot limit the time of a part of a statement.
@@ -21,6 +21,8 @@
 #include "query/query.h"
 
 PG_FUNCTION_INFO_V1(pgraft_doctor);
+
+#define CHECKS "SELECT code, 'the ' || translate(code, '_', ' '), seconds, query FROM pgraft_doctor_checks() WHERE applies"
 
 static volatile sig_atomic_t timed_out = false;
 
@@ -80,7 +82,7 @@ select_rows(const char *query, const char *own_name)
 }
 
 static void
-run_with_limit(FunctionCallInfo fcinfo, const char *own_name, int seconds, const char *query)
+run_with_limit(FunctionCallInfo fcinfo, const char *own_name, const char *code, int seconds, const char *query)
 {
 	static TimeoutId timeout = MAX_TIMEOUTS;
 
@@ -93,8 +95,8 @@ run_with_limit(FunctionCallInfo fcinfo, const char *own_name, int seconds, const
 		const SPITupleTable *found = select_rows(query, own_name);
 
 		for (uint64 i = 0; i < found->numvals; i++)
-			emit(fcinfo, value(found, i, 1), value(found, i, 2), value(found, i, 3), value(found, i, 4),
-				 value(found, i, 5));
+			emit(fcinfo, value(found, i, 1), value(found, i, 2), value(found, i, 3),
+				 value(found, i, 4) != NULL ? value(found, i, 4) : code, value(found, i, 5));
 	}
 	PG_FINALLY();
 	{
@@ -107,19 +109,20 @@ run_with_limit(FunctionCallInfo fcinfo, const char *own_name, int seconds, const
 }
 
 static void
-check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int seconds, const char *query)
+check(FunctionCallInfo fcinfo, const char *own_name, const SPITupleTable *checks, uint64 row)
 {
+	const char *subject = value(checks, row, 2);
 	MemoryContext context = CurrentMemoryContext;
 	ResourceOwner owner = CurrentResourceOwner;
 	ErrorData *volatile error = NULL;
 
 	/* That process has little time for all checks.  Exceeding this lower limit is only a note. */
-	const volatile int limit = pgraft_is_query_worker ? 1 : seconds;
+	const volatile int limit = pgraft_is_query_worker ? 1 : pg_strtoint32(value(checks, row, 3));
 
 	BeginInternalSubTransaction(NULL);
 	PG_TRY();
 	{
-		run_with_limit(fcinfo, own_name, limit, query);
+		run_with_limit(fcinfo, own_name, value(checks, row, 1), limit, value(checks, row, 4));
 	}
 	PG_CATCH();
 	{
@@ -136,12 +139,12 @@ check(FunctionCallInfo fcinfo, const char *own_name, const char *subject, int se
 		return;
 	if (timed_out)
 		emit(fcinfo, own_name, psprintf("%s: checking %s took longer than %d s", own_name, subject, limit),
-			 pgraft_is_query_worker ? NULL : "The machine or the network may be overloaded.", NULL, NULL);
+			 pgraft_is_query_worker ? NULL : "The machine or the network may be overloaded.", "check_failed", NULL);
 	else if (error->sqlerrcode == ERRCODE_QUERY_CANCELED)
 		ReThrowError(error);
 	else
 		emit(fcinfo, own_name, psprintf("%s: could not check %s: %s", own_name, subject, error->message),
-			 error->hint != NULL ? error->hint : "Remove this cause, and check again.", NULL, NULL);
+			 error->hint != NULL ? error->hint : "Remove this cause, and check again.", "check_failed", NULL);
 }
 
 Datum
@@ -157,9 +160,9 @@ pgraft_doctor(PG_FUNCTION_ARGS)
 		name = psprintf("n%d", Max(1, pg_strtoint32(GetConfigOption("pgraft.node_id", false, false))));
 	if (SPI_connect() != SPI_OK_CONNECT)
 		elog(ERROR, "could not run the checks: SPI_connect failed");
-	checks = select_rows("SELECT subject, seconds, query FROM pgraft_doctor_checks() WHERE applies", name);
+	checks = select_rows(psprintf(CHECKS "%s", PG_GETARG_BOOL(0) ? " AND seconds <= 5" : ""), name);
 	for (uint64 i = 0; i < checks->numvals; i++)
-		check(fcinfo, name, value(checks, i, 1), pg_strtoint32(value(checks, i, 2)), value(checks, i, 3));
+		check(fcinfo, name, checks, i);
 	SPI_finish();
 	return (Datum) 0;
 }

@@ -273,8 +273,9 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_doctor_problems{job="pgraft", instance="db1"}', values: '0x20 2x70'},
-       {series: 'pgraft_doctor_problems{job="pgraft", instance="db2"}', values: '0x30 NaN NaN 1x58'}]
+       {series: 'pgraft_findings{job="pgraft", code="clock", severity="problem", instance="db1"}', values: '0x20 2x70'},
+       {series: 'pgraft_findings{job="pgraft", code="sites", severity="note", instance="db1"}', values: '1x90'},
+       {series: 'pgraft_findings{job="pgraft", code="clock", severity="problem", instance="db2"}', values: '0x30 NaN NaN 1x58'}]
     promql_expr_test:
       - {eval_time: 30m, expr: *firing}
       - eval_time: 40m

@@ -35,7 +35,7 @@ final class ArchitectureTest {
             "shared.os",
             "shared.postgres",
             "shared.credentials",
-            "shared.cluster",
+            "shared.health",
             "node.proto",
             "node.protocol",
             "node.settings",

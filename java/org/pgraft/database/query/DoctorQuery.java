@@ -2,15 +2,18 @@ package org.pgraft.database.query;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 import org.pgraft.database.query.QueryRunner.Query;
 import org.pgraft.database.query.QueryRunner.Result;
+import org.pgraft.shared.health.Finding;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs {@code pgraft_doctor()} for the status page and the metrics, at most once per minute. Without readers, nothing
- * runs.
+ * Runs {@code pgraft_doctor()} every 10 minutes, and logs the new problems. While somebody reads the status page or the
+ * metrics, it runs once per minute.
  *
  * <p>Any thread may call {@link #poll}. The worker's main thread calls the rest.
  */
@@ -19,11 +22,13 @@ public final class DoctorQuery {
 
     /** Problems come first, because the end may not fit. Each check has its own time limit. */
     private static final Query QUERY = new Query(0, "postgres", """
-        SELECT count(*) FILTER (WHERE severity = 'problem') OVER (), member, severity, problem, hint
+        SELECT code, member, problem, hint
           FROM pgraft_doctor() WITH ORDINALITY ORDER BY severity DESC, ordinality LIMIT 100
         """, 0);
 
     private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(60);
+
+    private static final long UNREAD_NANOS = TimeUnit.MINUTES.toNanos(10);
 
     /** After a reload, the operator wants to see its effect soon. */
     private static final long AFTER_RELOAD_NANOS = TimeUnit.SECONDS.toNanos(4);
@@ -34,15 +39,16 @@ public final class DoctorQuery {
      * The result of a check.
      *
      * @param checkedMillis Unix time
-     * @param problems their number, also if {@code rows} has only the first ones
-     * @param rows member, severity, problem and hint; NULL is empty
+     * @param all at most the first 100
      */
-    public record Findings(long checkedMillis, long problems, List<List<String>> rows) {}
+    public record Findings(long checkedMillis, List<Finding> all) {}
 
     private final QueryRunner runner;
     private volatile boolean wanted;
     private volatile Optional<Findings> last = Optional.empty();
+    private Set<List<String>> logged = Set.of();
     private boolean running;
+    private long regularNanos;
     private long startedNanos = -INTERVAL_NANOS;
     private long pauseNanos = INTERVAL_NANOS;
     private String error = "";
@@ -64,6 +70,10 @@ public final class DoctorQuery {
 
     /** Continues the work. */
     public void tick(long nowNanos, long nowMillis) {
+        if (regularNanos == 0 || nowNanos >= regularNanos) {
+            wanted |= regularNanos != 0;
+            regularNanos = nowNanos + UNREAD_NANOS;
+        }
         if (running) {
             runner.result().ifPresent(result -> finish(result, nowMillis));
         } else if (wanted && nowNanos - startedNanos >= pauseNanos) {
@@ -84,11 +94,19 @@ public final class DoctorQuery {
             }
             last = Optional.empty();
         } else {
-            last = Optional.of(new Findings(
-                    nowMillis,
-                    rows.isEmpty() ? 0 : Long.parseLong(rows.get(0).get(0)),
-                    rows.stream().map(row -> row.subList(1, row.size())).toList()));
+            final List<Finding> found = rows.stream()
+                    .map(row -> new Finding(row.get(0), orNull(row.get(1)), row.get(2), orNull(row.get(3))))
+                    .toList();
+            found.stream()
+                    .filter(finding -> !finding.isNote() && !logged.contains(finding.identity()))
+                    .forEach(finding -> LOG.warn("health check {}: {}. {}", finding.code(), finding.problem(), finding.hint()));
+            logged = found.stream().map(Finding::identity).collect(Collectors.toSet());
+            last = Optional.of(new Findings(nowMillis, found));
         }
         error = result.error();
+    }
+
+    private static String orNull(String value) {
+        return value.isEmpty() ? null : value;
     }
 }

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Checks regularly that this server could begin a restore from {@code pgraft.base_backup}. It reads no table of the
- * backup. The result is a file for {@code doctor.sql}, with three lines: the setting, the problem and the hint.
+ * backup. The result is a file for {@code health.sql}, with three lines: the setting, the problem and the hint.
  *
  * <p>Threads: one thread at a time calls {@link #round}. One more thread runs the checks.
  */
@@ -61,7 +61,7 @@ public final class BackupWatch implements AutoCloseable {
         }
     }
 
-    /** If a check hangs, the file becomes old, which {@code doctor.sql} reports. */
+    /** If a check hangs, the file becomes old, which {@code health.sql} reports. */
     private void check(Settings settings, FailoverState state, boolean changed) {
         final long begun = System.nanoTime();
         try {

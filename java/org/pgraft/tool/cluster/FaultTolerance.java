@@ -1,6 +1,6 @@
 package org.pgraft.tool.cluster;
 
-import org.pgraft.shared.cluster.Survival;
+import org.pgraft.shared.health.Survival;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Row;

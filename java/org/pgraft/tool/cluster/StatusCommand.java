@@ -10,11 +10,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.MemberStatus.Restart;
 import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.sql.Findings;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -26,11 +28,16 @@ import picocli.CommandLine.Mixin;
             "With failover, the role is primary, standby or witness, and the lag is in bytes. Otherwise the"
                     + " role is leader, follower or learner, and the lag is in log entries. The values are"
                     + " those that the leader last measured. Unknown values are shown as -, in JSON as null.",
+            "The problems that this server finds follow. pgraft doctor checks all servers, and says what to do.",
             "If the cluster cannot survive the failure of a server, the last line says why, and what to do."
         })
 public final class StatusCommand implements Action {
     /** A healthy cluster has no leader for a moment while it transfers the leadership. */
     private static final Duration TRANSFER = Duration.ofSeconds(2);
+
+    /** The findings that the table and the lines below it already contain. */
+    private static final List<String> SHOWN =
+            List.of("members", "servers", "sites", "votes", "versions", "changed_settings", "installed_programs");
 
     @Mixin
     private Target target;
@@ -43,10 +50,12 @@ public final class StatusCommand implements Action {
     static void show(Target target, Output out) throws IOException, InterruptedException {
         final Members cluster;
         final List<String> cutover;
+        final List<Finding> problems;
         try (Session session = target.connect()) {
             awaitLeader(session);
             cluster = Members.asKnown(session);
             cutover = cluster.areKnown() ? cutover(session, out) : List.of();
+            problems = cluster.areKnown() ? problems(session) : List.of();
         }
         out.table(
                 "members",
@@ -70,6 +79,8 @@ public final class StatusCommand implements Action {
         final MemberVersions versions = MemberVersions.of(cluster);
         versions.report(out);
         out.field("cluster_version", versions.cluster());
+        out.field("findings", cluster.areKnown() ? problems : null);
+        problems.stream().filter(found -> !SHOWN.contains(found.code())).forEach(found -> out.say(found.problem()));
         FaultTolerance.of(cluster).report(out);
     }
 
@@ -77,6 +88,16 @@ public final class StatusCommand implements Action {
         final long begin = System.nanoTime();
         while (Members.read(session).leader().isEmpty() && System.nanoTime() - begin < TRANSFER.toNanos()) {
             TimeUnit.MILLISECONDS.sleep(100);
+        }
+    }
+
+    private static List<Finding> problems(Session session) {
+        try {
+            return session.rows("SELECT * FROM pgraft_doctor(quick => true) WHERE severity = 'problem'").stream()
+                    .map(Findings::of)
+                    .toList();
+        } catch (ToolException e) {
+            return List.of(Findings.failure("for other problems", e));
         }
     }
 

@@ -1,5 +1,7 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
+import org.pgraft.tool.sql.Findings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -53,7 +55,7 @@ final class Doctor {
                 responding.put(place, Server.inspect(queries, place, endpoint));
                 return List.of();
             } catch (ToolException e) {
-                return List.of(Finding.refusal(place, e));
+                return List.of(Findings.refusal(place, e));
             }
         }));
         findings.addAll(jobs.finish());
@@ -62,7 +64,7 @@ final class Doctor {
             places.putIfAbsent(server.name(), place);
             final Server first = servers.putIfAbsent(server.name(), server);
             if (first != null && !first.started().equals(server.started())) {
-                findings.add(new Finding(
+                findings.add(new Finding("members", 
                         null,
                         place + " and " + places.get(server.name()) + " are both node " + server.name(),
                         "Give each server its own pgraft.name or pgraft.node_id, and its own pgraft directory."));
@@ -137,7 +139,7 @@ final class Doctor {
                     break;
                 }
             } catch (ToolException e) {
-                findings.add(Finding.on(source.name(), "could not find the other members: " + Finding.reason(e), null));
+                findings.add(Finding.on(Finding.CHECK_FAILED, source.name(), "could not find the other members: " + Findings.reason(e), null));
             }
         }
         findings.addAll(jobs.finish());
@@ -170,19 +172,26 @@ final class Doctor {
                 return List.of();
             }
             if (located && !ofOperator) {
-                return List.of(Finding.refusal(name, e));
+                return List.of(Findings.refusal(name, e));
             }
-            reason = Finding.reason(e);
+            reason = Findings.reason(e);
         }
         // With a leader or with failover, the servers report whom they do not reach.
         final int peerPort = (int) member.number("peer_port");
         if (informed().isEmpty() && !source.hasFailover() && !Ports.responds(address, peerPort)) {
-            return List.of(new Finding(
+            return List.of(new Finding("members", 
                     name,
                     name + " does not respond at " + HostPort.format(address, peerPort),
                     "Check that its server is running, and that no firewall blocks the port."));
         }
-        return List.of(Finding.notChecked(name, reason));
+        return List.of(notChecked(name, reason));
+    }
+
+    static Finding notChecked(String member, String reason) {
+        return new Finding(Finding.CHECK_FAILED, 
+                member,
+                member + " was not checked: " + reason + ". Run pgraft doctor on its machine, or add a --dsn for it.",
+                null);
     }
 
     /** Returns all findings, each once. */
@@ -242,12 +251,12 @@ final class Doctor {
             findings.addAll(witness.ownProblems());
         }
         if (knowsLeader.isEmpty()) {
-            findings.add(Finding.on(
+            findings.add(Finding.on(Finding.CHECK_FAILED, 
                     witness.name(),
                     "a witness cannot check the other members. Run pgraft doctor on one of them.",
                     null));
         }
-        jobs.start("the settings of " + witness.name(), () -> checks.fromScript("restart"));
+        jobs.start("the settings of " + witness.name(), () -> checks.fromScript("changed_settings"));
         if (witness.isSuperuser()) {
             jobs.start("the service of " + witness.name(), () -> checks.fromScript("service"));
         }
@@ -258,7 +267,7 @@ final class Doctor {
                 poolers.values().stream().flatMap(List::stream).sorted().toList()) {
             poolers.forEach((server, connected) -> {
                 if (!connected.contains(pooler)) {
-                    findings.add(new Finding(
+                    findings.add(new Finding("poolers", 
                             server,
                             "the pooler " + pooler + " is not connected to " + server,
                             "It cannot use " + server

@@ -1,5 +1,6 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -93,7 +94,7 @@ public final class DoctorCommand implements Action {
         for (Sandbox.Node node : sandbox.nodes()) {
             final String name = node.name();
             if (!node.isRunning()) {
-                findings.add(Finding.on(
+                findings.add(Finding.on("servers", 
                         name,
                         "the server is not running",
                         "Start it with pgraft sandbox start " + name
@@ -103,7 +104,7 @@ public final class DoctorCommand implements Action {
             running.put(name, node.endpoint());
             if (!Ports.responds("127.0.0.1", node.peerPort())) {
                 findings.add(inSandbox(
-                        Finding.on(name, "the peer port " + node.peerPort() + " is closed", Finding.SEE_LOG)));
+                        Finding.on("peer_ports", name, "the peer port " + node.peerPort() + " is closed", Finding.SEE_LOG)));
             }
         }
         return running;
@@ -112,11 +113,10 @@ public final class DoctorCommand implements Action {
     private static Finding inSandbox(Finding found) {
         return found.isNote() || found.member() == null
                 ? found
-                : new Finding(
+                : new Finding(found.code(), 
                         found.member(),
                         found.problem(),
                         found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()),
-                        found.code(),
                         found.subjects());
     }
 }

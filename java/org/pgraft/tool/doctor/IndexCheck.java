@@ -1,5 +1,6 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -49,7 +50,7 @@ record IndexCheck(Queries queries, Server server) {
             }
         }
         if (!unchecked.isEmpty()) {
-            found.add(Finding.on(
+            found.add(Finding.on(Finding.CHECK_FAILED, 
                     server.name(),
                     "the indexes of these databases were not checked: " + String.join(" ", unchecked),
                     "Connect to one of them to see the error."));
@@ -63,7 +64,7 @@ record IndexCheck(Queries queries, Server server) {
         if (stale.isEmpty()) {
             return List.of();
         }
-        return List.of(new Finding(
+        return List.of(new Finding("indexes", 
                 null,
                 "indexes of the database " + name + " can miss rows since the upgrade, and need a rebuild ("
                         + stale.get(0).number("total") + ")",

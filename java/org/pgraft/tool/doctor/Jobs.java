@@ -1,5 +1,7 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
+import org.pgraft.tool.sql.Findings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -33,7 +35,7 @@ final class Jobs {
         try {
             return check.get();
         } catch (ToolException e) {
-            return List.of(Finding.failure(subject, e));
+            return List.of(Findings.failure(subject, e));
         } finally {
             ended.add(subject);
         }

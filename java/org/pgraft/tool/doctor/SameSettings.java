@@ -1,5 +1,6 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +34,7 @@ final class SameSettings {
             "pgraft.stop_wait",
             "pgraft.members_file");
 
-    /** The codes in {@code sql/doctor.sql} whose subjects are settings. */
+    /** The codes in {@code sql/health.sql} whose subjects are settings. */
     private static final String OVERRIDDEN = "setting_overridden";
 
     private static final String UNEQUAL = "settings_differ";
@@ -82,7 +83,7 @@ final class SameSettings {
                 && other.hasFailover()
                 && Sharing.of(setting) == Sharing.POSSIBLE
                 && !List.of("server_version", "data_checksums").contains(setting);
-        return new Finding(
+        return new Finding("settings_must_match", 
                 null,
                 "%s is %s on %s, but %s on %s"
                         .formatted(

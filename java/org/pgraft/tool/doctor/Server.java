@@ -1,5 +1,6 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -102,7 +103,7 @@ record Server(String name, Endpoint endpoint, String started, Map<String, String
             final String cause = lines.next();
             final String hint = lines.hasNext() ? lines.next() : "";
             if (!cause.isEmpty()) {
-                found.add(Finding.on(name, cause, hint.isEmpty() ? Finding.SEE_LOG : hint));
+                found.add(Finding.on("worker", name, cause, hint.isEmpty() ? Finding.SEE_LOG : hint));
             }
         }
         return found;

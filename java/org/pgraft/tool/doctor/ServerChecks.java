@@ -1,5 +1,7 @@
 package org.pgraft.tool.doctor;
 
+import org.pgraft.shared.health.Finding;
+import org.pgraft.tool.sql.Findings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -25,7 +27,7 @@ record ServerChecks(Queries queries, Server server) {
         }
         try {
             return queries.rows(server.endpoint(), Queries.LONG, "SELECT * FROM pgraft_doctor()").stream()
-                    .map(Finding::of)
+                    .map(Findings::of)
                     .toList();
         } catch (ToolException e) {
             // In a new cluster, these problems are the reason for the missing extension.
@@ -33,10 +35,10 @@ record ServerChecks(Queries queries, Server server) {
                 return server.ownProblems();
             }
             if (!lacksExtension(e)) {
-                return Stream.concat(server.ownProblems().stream(), Stream.of(Finding.failure(server.name(), e)))
+                return Stream.concat(server.ownProblems().stream(), Stream.of(Findings.failure(server.name(), e)))
                         .toList();
             }
-            return List.of(Finding.on(
+            return List.of(Finding.on("extension", 
                     server.name(),
                     "the extension is not installed in the database "
                             + server.endpoint().parameters().getOrDefault("dbname", "of --dsn"),
@@ -55,14 +57,14 @@ record ServerChecks(Queries queries, Server server) {
         final String name = server.name();
         if (line.filter(row -> row.text("setting").matches("(.*,)? *pgraft *(,.*)?"))
                 .isEmpty()) {
-            return Finding.on(
+            return Finding.on("worker", 
                     name,
                     "pgraft is not in shared_preload_libraries",
                     "Add it in " + line.map(row -> row.text("sourcefile")).orElse("postgresql.conf") + " and restart "
                             + name + ".");
         }
         final String debianName = server.setting("cluster_name");
-        return new Finding(
+        return new Finding("worker", 
                 name,
                 name + " was not restarted since pgraft was configured",
                 debianName.matches("\\d+/.+")
@@ -70,13 +72,13 @@ record ServerChecks(Queries queries, Server server) {
                         : "Restart PostgreSQL.");
     }
 
-    /** Runs the check of {@code sql/doctor.sql} in the quotes with this name, for a server without the extension. */
-    List<Finding> fromScript(String quotes) {
-        try (InputStream file = ServerChecks.class.getResourceAsStream("doctor.sql")) {
+    /** Runs the check of {@code sql/health.sql} with this code, for a server without the extension. */
+    List<Finding> fromScript(String code) {
+        try (InputStream file = ServerChecks.class.getResourceAsStream("health.sql")) {
             final String query = new String(file.readAllBytes(), StandardCharsets.UTF_8)
-                    .split(Pattern.quote("$" + quotes + "$"), -1)[1];
-            return ask("SELECT * FROM (" + query + ") found(member, problem, hint)", server.name()).stream()
-                    .map(Finding::of)
+                    .split(Pattern.quote("$" + code + "$"), -1)[1];
+            return ask("SELECT *, $2::text AS code FROM (" + query + ") found(member, problem, hint)", server.name(), code).stream()
+                    .map(Findings::of)
                     .toList();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -122,7 +124,7 @@ record ServerChecks(Queries queries, Server server) {
     List<Finding> refreshOwnDatabases() {
         return refreshDatabases(false)
                 ? List.of()
-                : List.of(Finding.on(
+                : List.of(Finding.on(Finding.CHECK_FAILED, 
                         server.name(),
                         "it is unknown whether it has all locales and libraries, because its check has not finished."
                                 + " The check continues, and pgraft status shows what it finds.",

@@ -3,6 +3,10 @@ package org.pgraft.worker.http;
 import io.prometheus.client.Collector;
 import io.prometheus.client.CounterMetricFamily;
 import io.prometheus.client.GaugeMetricFamily;
+import org.pgraft.database.query.DoctorQuery;
+import java.util.stream.Collectors;
+import java.util.Optional;
+import java.util.Objects;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -89,16 +93,23 @@ final class EngineMetrics extends Collector {
                 "pgraft_settings_refused",
                 "1 if the last reload found an invalid setting or certificate.",
                 settingsRefused.getAsBoolean() ? 1 : 0);
-        addGauge(
-                metrics,
-                "pgraft_doctor_problems",
-                "Problems that pgraft_doctor() has found on this server; NaN if unknown.",
-                failover.queries()
-                        .doctor()
-                        .poll(System.currentTimeMillis())
-                        .map(result -> (double) result.problems())
-                        .orElse(Double.NaN));
+        metrics.add(findings());
         return metrics;
+    }
+
+    private MetricFamilySamples findings() {
+        final Optional<DoctorQuery.Findings> check = failover.queries().doctor().poll(System.currentTimeMillis());
+        final GaugeMetricFamily findings = new GaugeMetricFamily(
+                "pgraft_findings",
+                "Rows of pgraft_doctor() on this server. The series with empty labels is 0; NaN if they are unknown.",
+                List.of("code", "severity", "member"));
+        findings.addMetric(List.of("", "", ""), check.isPresent() ? 0 : Double.NaN);
+        check.stream()
+                .flatMap(result -> result.all().stream())
+                .map(found -> List.of(found.code(), found.severity(), Objects.toString(found.member(), "")))
+                .collect(Collectors.groupingBy(labels -> labels, Collectors.counting()))
+                .forEach(findings::addMetric);
+        return findings;
     }
 
     private void addCluster(List<MetricFamilySamples> metrics, EngineStatus status) {

@@ -17,7 +17,8 @@ import org.pgraft.database.status.FailoverOverview.Election;
 import org.pgraft.database.status.FailoverOverview.Now;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
-import org.pgraft.shared.cluster.Survival;
+import org.pgraft.shared.health.Finding;
+import org.pgraft.shared.health.Survival;
 import org.pgraft.worker.engine.Engine;
 import org.pgraft.worker.shmem.PoolerPage;
 import org.pgraft.worker.shmem.PoolerPage.Pooler;
@@ -89,7 +90,7 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorQuery doctor) {
         page.put(
                 "findings",
                 check.map(result ->
-                                result.rows().stream().map(StatusData::finding).toList())
+                                result.all().stream().map(StatusData::finding).toList())
                         .orElse(null));
         return Json.encode(page) + "\n";
     }
@@ -191,12 +192,13 @@ record StatusData(Engine engine, PoolerPage poolers, DoctorQuery doctor) {
         return fields;
     }
 
-    private static Map<String, Object> finding(List<String> row) {
+    private static Map<String, Object> finding(Finding found) {
         final Map<String, Object> fields = new LinkedHashMap<>();
-        for (String column : List.of("member", "severity", "problem", "hint")) {
-            final String value = row.get(fields.size());
-            fields.put(column, value.isEmpty() ? null : value);
-        }
+        fields.put("code", found.code());
+        fields.put("severity", found.severity());
+        fields.put("member", found.member());
+        fields.put("problem", found.problem());
+        fields.put("hint", found.hint());
         return fields;
     }
 

@@ -10,7 +10,7 @@ import org.pgraft.database.status.FailoverOverview.Now;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.node.settings.FailoverSettings;
-import org.pgraft.shared.cluster.Survival;
+import org.pgraft.shared.health.Survival;
 
 /** Supplies {@link Survival} with what the engine knows, as {@code pgraft status} does with SQL. Stateless. */
 final class StatusVerdict {

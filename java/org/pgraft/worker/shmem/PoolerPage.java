@@ -13,7 +13,7 @@ import org.pgraft.worker.shmem.Headers.PgraftPoolerPage;
  * <p>Any thread may call the methods.
  */
 public final class PoolerPage {
-    /** An agent reports once per second. {@code sql/doctor.sql} has the same limit. */
+    /** An agent reports once per second. {@code sql/health.sql} has the same limit. */
     static final long SILENCE_MILLIS = 5000;
 
     private final SharedMemory memory;

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.query.QueryRunner.Result;
+import org.pgraft.shared.health.Finding;
 
 final class DoctorQueryTest {
     private static final long NOW = 1_800_000_000_000L;
@@ -21,21 +22,24 @@ final class DoctorQueryTest {
     }
 
     @Test
-    void when_nobody_reads_the_findings_then_no_query_runs() {
-        server.run(120, now -> doctor.tick(now, NOW));
+    void when_nobody_reads_the_findings_then_the_query_runs_every_ten_minutes() {
+        server.results.put("postgres", new Result("", ""));
+        server.run(590, now -> doctor.tick(now, NOW));
         assertEquals(List.of(), server.visited);
+        server.run(590, now -> doctor.tick(now, NOW));
+        assertEquals(List.of("postgres"), server.visited);
     }
 
     @Test
-    void when_the_findings_do_not_fit_then_all_count_and_the_complete_ones_are_shown() {
+    void when_the_findings_do_not_fit_then_the_complete_ones_are_shown() {
         assertEquals(
-                Optional.of(new DoctorQuery.Findings(NOW, 2, List.of(List.of("", "problem", "full", "Delete.")))),
-                afterSeconds(1, new Result("2\t\tproblem\tfull\tDelete.\n", "there are too many results")));
+                Optional.of(new DoctorQuery.Findings(NOW, List.of(new Finding("store", null, "full", "Delete.")))),
+                afterSeconds(1, new Result("store\t\tfull\tDelete.\n", "there are too many results")));
     }
 
     @Test
     void when_the_last_check_is_old_or_has_failed_then_the_findings_are_unknown() {
-        assertEquals(0, afterSeconds(1, new Result("", "")).orElseThrow().problems());
+        assertEquals(List.of(), afterSeconds(1, new Result("", "")).orElseThrow().all());
         assertEquals(Optional.empty(), doctor.poll(NOW + 181_000));
 
         doctor.reloaded();

@@ -123,11 +123,12 @@ final class LiveStatusTest extends ClusterTest {
                     && shown.equals(view(
                             node,
                             "SELECT json_agg(d ORDER BY severity DESC) FROM"
-                                    + " (SELECT member, severity, problem, hint FROM pgraft_doctor()) d"));
+                                    + " (SELECT code, severity, member, problem, hint FROM pgraft_doctor()) d"));
         });
         Await.until(
                 "the metric counts them",
-                () -> get(node, "/metrics").lines().anyMatch(line -> line.matches("pgraft_doctor_problems [1-9].*")));
+                () -> get(node, "/metrics").lines().anyMatch(line -> line.matches("pgraft_findings.code=.changed_settings.* 1.0")));
+        assertEquals(1, node.logged("health check changed_settings: "));
     }
 
     private void assertPoolersAreShown(TestNode node) throws Exception {

@@ -3,6 +3,8 @@ package org.pgraft.tool.doctor;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import java.util.TreeSet;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,6 +22,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.pgraft.tool.cli.ExitStatus;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
@@ -120,8 +123,8 @@ final class DoctorTest {
     void when_a_server_is_a_witness_then_the_doctor_compares_only_what_counts_on_a_leader() throws Exception {
         server("db1", "pgraft.fence_wait=5s;archive_mode=on");
         server("n3", "pgraft.fence_wait=3s;archive_mode=off;pgraft.witness=on");
-        answer("n3", "pending_restart", row("member problem hint", "n3", "changed", "Restart."));
-        answer("n3", "cgroup", row("member problem hint", "n3", "service", "Edit."));
+        answer("n3", "pending_restart", row("member problem hint code", "n3", "changed", "Restart.", "servers"));
+        answer("n3", "cgroup", row("member problem hint code", "n3", "service", "Edit.", "servers"));
         assertEquals("""
     changed
       Restart.
@@ -213,12 +216,12 @@ final class DoctorTest {
                 member(3, "closed", "standby"),
                 member(4, "closed", "witness"),
                 member(5, null, null));
-        answer("n1", "pgraft_doctor", row("member problem hint", "n3", "n3: copying, 10 %", "Wait."));
-        answer("n2", "pgraft_doctor", row("member problem hint", "n3", "n3: copying, 11 %", "Wait."));
+        answer("n1", "pgraft_doctor", row("member problem hint code", "n3", "n3: copying, 10 %", "Wait.", "servers"));
+        answer("n2", "pgraft_doctor", row("member problem hint code", "n3", "n3: copying, 11 %", "Wait.", "servers"));
         assertEquals(
                 text(List.of(
-                                Finding.notChecked("n3", "no entry"),
-                                Finding.notChecked("n5", "the address of its PostgreSQL server is unknown")))
+                                Doctor.notChecked("n3", "no entry"),
+                                Doctor.notChecked("n5", "the address of its PostgreSQL server is unknown")))
                         + "n3: copying, 10 %\n  Wait.\n",
                 examine("n1"));
         assertEquals(List.of("n1", "n2"), doctor.checked());
@@ -324,7 +327,7 @@ final class DoctorTest {
         });
         jobs.start("a", () -> {
             reports.acquireUninterruptibly(2);
-            return List.of(Finding.on("a", "slow", null));
+            return List.of(Finding.on("worker", "a", "slow", null));
         });
         jobs.start("b", () -> {
             throw ToolException.unknown("no response", "Repeat.");
@@ -347,12 +350,35 @@ final class DoctorTest {
 
     @Test
     void when_a_check_runs_on_a_witness_then_it_calls_no_function_of_the_extension() throws IOException {
-        String script = Files.readString(Path.of("sql/doctor.sql"));
+        String script = Files.readString(Path.of("sql/health.sql"));
 
-        for (String quotes : List.of("$restart$", "$service$")) {
+        for (String quotes : List.of("$changed_settings$", "$service$")) {
             String query = script.substring(script.indexOf(quotes), script.lastIndexOf(quotes));
 
             assertFalse(Pattern.compile("pgraft_\\w+\\(").matcher(query).find(), query);
         }
+    }
+
+    @Test
+    void when_a_finding_has_a_code_then_the_reference_lists_it() throws IOException {
+        Set<String> codes = matches("(?m)^\\('(\\w+)',", Path.of("sql/health.sql"));
+        try (Stream<Path> files = Files.list(Path.of("java/org/pgraft/tool/doctor"))) {
+            for (Path file : files.toList()) {
+                codes.addAll(matches("Finding(?:\\.on)?\\(\\s*\"(\\w+)\"", file));
+            }
+        }
+        // That check has its own codes.
+        assertTrue(codes.remove("cluster_configuration"));
+        codes.addAll(List.of("setting_overridden", "settings_differ", "login", Finding.CHECK_FAILED));
+
+        assertEquals(codes, matches("(?m)^\\| `(\\w+)` \\|", Path.of("docs/reference/findings.md")));
+    }
+
+    private static Set<String> matches(String pattern, Path file) throws IOException {
+        return Pattern.compile(pattern)
+                .matcher(Files.readString(file))
+                .results()
+                .map(found -> found.group(1))
+                .collect(Collectors.toCollection(TreeSet::new));
     }
 }

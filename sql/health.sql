@@ -1,18 +1,20 @@
 
-/* ---------- doctor ---------- */
+/* ---------- health ---------- */
 
 /*
  * "make install" appends this file to the script of the extension.
  *
  * A check is a query that returns the member, the problem and the hint of each finding.  A
- * finding without a hint is a note.  For programs, a code and its subjects can follow.
- * $1 is the name of this server.  native/sql/doctor_funcs.c
- * runs the checks that apply, each with its time limit.
+ * finding without a hint is a note.  It has the code of its check, unless the query also returns
+ * a code and its subjects.  $1 is the name of this server.  native/sql/doctor_funcs.c runs the
+ * checks that apply, each with its time limit.  Those with more than 5 seconds are not quick.
+ *
+ * "pgraft status", "pgraft doctor", the server log, the metrics and the status page show these findings.
  *
  * A witness has no extension.  So the tool contains this file, and runs the two queries that have
  * named quotes there.  They must use no function of pgraft.
  */
-CREATE FUNCTION pgraft_doctor_checks() RETURNS TABLE (subject text, applies boolean, seconds integer, query text)
+CREATE FUNCTION pgraft_doctor_checks() RETURNS TABLE (code text, applies boolean, seconds integer, query text)
 LANGUAGE sql VOLATILE PARALLEL RESTRICTED ROWS 20
 SET search_path = pg_catalog, pg_temp
 AS $checks$
@@ -23,7 +25,7 @@ SELECT checks.*
 
 /* ----- this member ----- */
 
-('the extension', true, 5, $$
+('extension', true, 5, $$
     SELECT $1, format('%s: the extension has version %s, but the cluster has %s', $1, extversion, cluster_version),
            'Run pgraft confirm-version.'
       FROM pg_extension, pgraft_node_status()
@@ -38,7 +40,7 @@ SELECT checks.*
 $$),
 
 -- With failover and a leader, the check of the servers reports what pgraft.problem contains.
-('the worker', true, 5, $$
+('worker', true, 5, $$
     WITH status AS (
         SELECT *, worker_state = 'RUNNING' AS running, coalesce(leader_id, 0) = 0 AS alone,
                (pgraft_certificate_expiry() < clock_timestamp() + interval '720 hours') IS TRUE AS expiring
@@ -73,7 +75,7 @@ $$),
 /* ----- the cluster, as the leader knows it ----- */
 
 -- With failover, the check of the servers says more about those that are unreachable.
-('the members', has_leader, 5, $$
+('members', has_leader, 5, $$
     SELECT member,
            member || CASE health
                WHEN 'reinstalled' THEN ' was reinstalled: its server has a new pgraft directory'
@@ -93,7 +95,7 @@ $$),
 $$),
 
 -- Without a primary, most servers wait for the same reason.
-('the servers', failover AND has_leader, 5, $$
+('servers', failover AND has_leader, 5, $$
     SELECT DISTINCT CASE WHEN own THEN member END,
            CASE WHEN own THEN format('%s (%s): %s', member, state, detail) ELSE detail END, hint
       FROM (SELECT *, regexp_replace(name, '^(\d+)$', 'n\1') AS member,
@@ -103,7 +105,7 @@ $$),
      ORDER BY 1, 2
 $$),
 
-('the sites', failover AND has_leader, 5, $$
+('sites', failover AND has_leader, 5, $$
     SELECT NULL, format('site %s ', site) || coalesce('is ' || min(lag_seconds) || ' s behind', 'has an unknown lag'),
            CASE WHEN min(lag_seconds) > 60
                 THEN 'Check the connection to the site. A recovery there would lose as much.' END
@@ -113,7 +115,7 @@ $$),
      ORDER BY 2
 $$),
 
-('the votes', has_leader, 5, $$
+('votes', has_leader, 5, $$
     WITH votes AS (
         SELECT count(*) AS voters, count(*) < 3 AND current_setting('pgraft.failover') = 'on' AS too_few
           FROM pgraft_members() WHERE is_voter HAVING count(*) > 0
@@ -130,7 +132,7 @@ $$),
       FROM votes WHERE NOT too_few AND voters % 2 = 0
 $$),
 
-('the versions', has_leader, 5, $$
+('versions', has_leader, 5, $$
     SELECT NULL,
            CASE count(DISTINCT version) WHEN 1 THEN format('the upgrade to pgraft %s is not confirmed', min(version))
                 ELSE 'the members run different versions of pgraft' END,
@@ -140,7 +142,7 @@ $$),
     HAVING bool_or(version <> cluster_version)
 $$),
 
-('the store', has_leader, 5, $$
+('store', has_leader, 5, $$
     SELECT NULL, 'the store is full', 'Delete keys, or increase pgraft.max_store_size on all nodes.'
       FROM pgraft_store_usage() WHERE is_full
 $$),
@@ -148,16 +150,16 @@ $$),
 /* ----- settings ----- */
 
 -- A restart would not change the settings that pgraft overrides.
-('the changed settings', NOT pgraft_start_would_fail(), 5, $restart$
+('changed_settings', NOT pgraft_start_would_fail(), 5, $changed_settings$
     SELECT $1, $1 || ': changed settings have no effect yet: ' || string_agg(name, ', ' ORDER BY name),
            CASE current_setting('pgraft.failover') WHEN 'on' THEN 'Run pgraft restart --pending.'
                 ELSE 'Restart PostgreSQL on ' || $1 || '.' END
       FROM pg_settings
      WHERE pending_restart AND source <> 'override'
     HAVING count(*) > 0
-$restart$),
+$changed_settings$),
 
-('the installed programs', failover AND has_leader, 5, $$
+('installed_programs', failover AND has_leader, 5, $$
     SELECT $1, $1 || ': an update of PostgreSQL, Java or pgraft has no effect yet', 'Run pgraft restart --pending.'
       FROM pgraft_failover_status()
      WHERE CASE WHEN $1 IN (name, 'n' || name) AND restart = 'pending'
@@ -166,7 +168,7 @@ $restart$),
 $$),
 
 -- Values can be secrets, and the status page shows the findings.
-('the configuration of the cluster', failover AND has_leader, 5, $$
+('cluster_configuration', failover AND has_leader, 5, $$
     WITH found AS (SELECT * FROM pgraft_config() WHERE differs AND error IS NULL)
     SELECT member, format('%s does not use the cluster''s value of %s', member, string_agg(name, ', ' ORDER BY name)),
            CASE source WHEN 'ALTER SYSTEM' THEN format('On %s, run ALTER SYSTEM RESET, and reload.', member)
@@ -183,7 +185,7 @@ $$),
     HAVING count(*) > 0
 $$),
 
-('the configuration files', true, 5, $$
+('configuration_files', true, 5, $$
     WITH errors AS (
         SELECT * FROM pg_file_settings WHERE error !~ 'could not be applied|without restarting' LIMIT 1
     )
@@ -199,7 +201,7 @@ $$),
 /* ----- what shows only when this server restarts, or when the primary changes ----- */
 
 -- Followers connect to each other only in an election.  A closed port takes 2 seconds.
-('the peer ports', has_leader, 10, $$
+('peer_ports', has_leader, 10, $$
     WITH others AS MATERIALIZED (
         SELECT coalesce(m.name, 'n' || node_id) AS other, address, port
           FROM pgraft_member_health() JOIN pgraft_members() m USING (node_id)
@@ -213,7 +215,7 @@ $$),
 $$),
 
 -- libpq can report the same error twice, with and without TLS. A server from before a recovery is fenced on purpose.
-('the replication connections', failover AND has_leader, 10, $$
+('replication_connections', failover AND has_leader, 10, $$
     SELECT other, format('%s does not accept replication connections from %s: %s', other, $1,
                          regexp_replace(regexp_replace(error, '\s+', ' ', 'g'), '^(.+) \1$', '\1')),
            CASE WHEN NOT reachable THEN
@@ -225,7 +227,7 @@ $$),
 $$),
 
 -- A new primary can archive a file again.
-('the archiving', failover, 5, $$
+('archiving', failover, 5, $$
     SELECT $1, $1 || ': ' || problem, hint
       FROM current_setting('archive_command') command, LATERAL (VALUES
            (command ~ '(test|\[) +! +-[ef] ' AND command !~ 'cmp',
@@ -243,7 +245,7 @@ $$),
 $$),
 
 -- BackupWatch.java writes the file at least every 5 minutes.
-('the base backups', failover AND has_leader, 5, $$
+('base_backups', failover AND has_leader, 5, $$
     SELECT $1, $1 || ': ' || problem, hint
       FROM current_setting('pgraft.base_backup') place, concat('pgsql_tmp_pgraft/backup_check') path,
            string_to_array(pg_read_file(path, 0, 100000, true), E'\n') lines, LATERAL (VALUES
@@ -259,7 +261,7 @@ $$),
      WHERE place <> '' AND found
 $$),
 
-('the slots of the members', failover AND has_leader, 5, $$
+('member_slots', failover AND has_leader, 5, $$
     SELECT $1, $1 || ': replication slots of other members are missing: ' || missing,
            'Other slots may use all of max_replication_slots. Drop those that nobody needs, or increase the setting.'
       FROM (SELECT (SELECT count(*) FROM pgraft_failover_status() WHERE role <> 'witness') - 1 - count(*) AS missing
@@ -268,7 +270,7 @@ $$),
 $$),
 
 -- They often remain from standbys that streamed without pgraft.
-('the other slots', failover, 5, $$
+('other_slots', failover, 5, $$
     SELECT $1, $1 || ': replication slots that nobody uses keep WAL: '
                   || string_agg(slot_name, ', ' ORDER BY slot_name),
            format('If no other system needs them, drop them there: SELECT pg_drop_replication_slot(%L)', min(slot_name))
@@ -279,7 +281,7 @@ $$),
 $$),
 
 -- PostgreSQL 15 has fewer columns.
-('the slots of subscribers', failover, 5, $$
+('subscriber_slots', failover, 5, $$
     SELECT $1, format('%s: replication slot "%s" is invalid, so its subscriber receives no changes', $1, slot_name),
            format('Synchronize the subscriber again; see docs/how-to/logical-replication.md. This includes SELECT'
                   ' pg_drop_replication_slot(%L).', slot_name)
@@ -294,7 +296,7 @@ $$),
        AND 'off' IN (current_setting('sync_replication_slots', true), current_setting('hot_standby_feedback'))
 $$),
 
-('the clock', failover, 5, $$
+('clock', failover, 5, $$
     SELECT $1, format('%s: the clock differs by %s seconds from that of the primary', $1, round(seconds)),
            'Correct the wrong one, and check the time synchronization of both machines. Otherwise, now() jumps at a'
            ' failover.'
@@ -304,7 +306,7 @@ $$),
 
 -- Reads the files of the service in the order of systemd, so the last Restart= counts.  A server that was started by
 -- hand can belong to the service of another program.
-('the service', failover, 5, $service$
+('service', failover, 5, $service$
     WITH units AS (
         SELECT unit, folder || '/systemd/system/' || name || '.service' AS path, rank
           FROM substring(pg_read_file('/proc/self/cgroup', 0, 100000, true), '/([^/\n]+)[.]service(?:\n|$)') unit,
@@ -326,7 +328,7 @@ $$),
            NOT IN ('always', 'on-failure', 'on-abnormal', 'on-abort')
 $service$),
 
-('the replaced files', failover, 5, $$
+('replaced_files', failover, 5, $$
     SELECT $1, $1 || ': replaced files use disk space, because they may have commits that the primary lacks',
            'When you do not need them, delete them on its machine: rm -r '
                || string_agg(concat_ws('/', current_setting('data_directory'), parent, name), ' ')
@@ -337,7 +339,7 @@ $service$),
 $$),
 
 -- The old files stay until a new copy works.  A database can have very many files.
-('the disk space', failover, 15, $$
+('disk_space', failover, 15, $$
     SELECT $1, $1 || ': there is too little disk space for a new copy of the primary',
            format('It needs %s, but only %s are free.', pg_size_pretty(needed), pg_size_pretty(free))
       FROM (SELECT 1.05 * sum(pg_tablespace_size(oid)) AS needed, pgraft_free_disk_space() AS free
@@ -348,7 +350,7 @@ $$),
 /* ----- connection poolers ----- */
 
 -- An agent reports once per second; PoolerPage.java has the same limit.
-('the poolers', failover, 5, $$
+('poolers', failover, 5, $$
     WITH agents AS (
         SELECT *, reported_at < clock_timestamp() - interval '5 seconds' AS silent,
                substring(version, '^PgBouncer (1[.](?:1?[0-9]|20)[.][0-9]+)') AS old_version,
@@ -379,17 +381,18 @@ $checks$;
 COMMENT ON FUNCTION pgraft_doctor_checks() IS 'internal: the queries that pgraft_doctor() runs';
 
 -- The checks read files and the catalog of a fenced server, which only superusers may do.
-CREATE FUNCTION pgraft_doctor()
+CREATE FUNCTION pgraft_doctor(quick boolean DEFAULT false)
 RETURNS TABLE (member text, severity text, problem text, hint text, code text, subjects text)
 AS 'MODULE_PATHNAME', 'pgraft_doctor'
-LANGUAGE C VOLATILE PARALLEL UNSAFE SECURITY DEFINER ROWS 5
+LANGUAGE C VOLATILE STRICT PARALLEL UNSAFE SECURITY DEFINER ROWS 5
 SET search_path = pg_catalog, pg_temp
 SET standard_conforming_strings = on
 SET exit_on_error = off
 SET jit = off
 SET pgraft.fence_reads = off
 SET pgraft.command_timeout = '3s';
-COMMENT ON FUNCTION pgraft_doctor() IS 'problems of this server and of the cluster, and what to do about them';
+COMMENT ON FUNCTION pgraft_doctor(boolean) IS
+    'problems of this server and of the cluster, and what to do; quick omits the connections and the disk space';
 
-REVOKE ALL ON FUNCTION pgraft_doctor_checks(), pgraft_doctor() FROM PUBLIC;
-GRANT EXECUTE ON FUNCTION pgraft_doctor() TO pg_monitor;
+REVOKE ALL ON FUNCTION pgraft_doctor_checks(), pgraft_doctor(boolean) FROM PUBLIC;
+GRANT EXECUTE ON FUNCTION pgraft_doctor(boolean) TO pg_monitor;

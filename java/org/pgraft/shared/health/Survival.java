@@ -1,4 +1,4 @@
-package org.pgraft.shared.cluster;
+package org.pgraft.shared.health;
 
 import java.util.List;
 import java.util.Objects;
