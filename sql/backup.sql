@@ -11,7 +11,6 @@ CREATE FUNCTION pgraft_kv_backup(
     OUT revision bigint,
     OUT keys bigint,
     OUT created_at timestamptz,
-    OUT log_tail bigint,
     OUT bytes bigint,
     OUT sha256 text)
 AS 'MODULE_PATHNAME', 'pgraft_kv_backup'
@@ -28,31 +27,11 @@ CREATE FUNCTION pgraft_kv_backup_verify(
     OUT revision bigint,
     OUT keys bigint,
     OUT created_at timestamptz,
-    OUT log_tail bigint,
     OUT bytes bigint,
     OUT sha256 text)
 AS 'MODULE_PATHNAME', 'pgraft_kv_backup_verify'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_kv_backup_verify(text) IS 'read and verify a backup file on the server';
-
-CREATE FUNCTION pgraft_kv_rescue(
-    path text,
-    OUT file text,
-    OUT cluster_id text,
-    OUT node_id integer,
-    OUT term bigint,
-    OUT index bigint,
-    OUT revision bigint,
-    OUT keys bigint,
-    OUT created_at timestamptz,
-    OUT log_tail bigint,
-    OUT bytes bigint,
-    OUT sha256 text)
-AS 'MODULE_PATHNAME', 'pgraft_kv_rescue'
-LANGUAGE C VOLATILE PARALLEL UNSAFE;
-COMMENT ON FUNCTION pgraft_kv_rescue(text) IS
-    'after the loss of a majority:'
-    ' write this node''s store and log, including uncommitted entries, to a new file on the server';
 
 CREATE FUNCTION pgraft_init(restore_from text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_init_from'
@@ -62,6 +41,5 @@ COMMENT ON FUNCTION pgraft_init(text) IS 'create a cluster from a backup, with t
 REVOKE ALL ON FUNCTION
     pgraft_init(text),
     pgraft_kv_backup(text, text),
-    pgraft_kv_backup_verify(text),
-    pgraft_kv_rescue(text)
+    pgraft_kv_backup_verify(text)
 FROM PUBLIC;

@@ -23,7 +23,7 @@ CREATE FUNCTION pgraft_recover(target text) RETURNS boolean
 AS 'MODULE_PATHNAME', 'pgraft_recover'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_recover(text) IS
-    'continue with the member that pgraft_survivors() has chosen; can lose commits; returns before its promotion';
+    'continue with the member that pgraft_survivors() has chosen; can lose writes; returns before it takes over';
 
 CREATE FUNCTION pgraft_failover(target text, accept_data_loss boolean DEFAULT false, force boolean DEFAULT false)
 RETURNS text

@@ -119,14 +119,6 @@ typedef enum PgraftFailoverOrder
 #define PGRAFT_STATE_STREAMING "streaming"
 #define PGRAFT_STATE_WAITING   "waiting"
 
-/* Source of a BACKUP. */
-typedef enum PgraftBackupSource
-{
-	PGRAFT_BACKUP_LINEARIZABLE = 0,
-	PGRAFT_BACKUP_LOCAL = 1,
-	PGRAFT_BACKUP_LOG_TAIL = 2
-} PgraftBackupSource;
-
 /* Parts of a TXN request. */
 typedef enum PgraftCompareTarget
 {

@@ -18,7 +18,6 @@
 #include "sql/single_value.h"
 
 PG_FUNCTION_INFO_V1(pgraft_kv_backup);
-PG_FUNCTION_INFO_V1(pgraft_kv_rescue);
 PG_FUNCTION_INFO_V1(pgraft_kv_backup_verify);
 PG_FUNCTION_INFO_V1(pgraft_init_from);
 
@@ -59,48 +58,20 @@ call_backup(FunctionCallInfo fcinfo, StringInfo request, int flags)
 	return pgraft_column_add(linitial(rows), "file", text_to_cstring(PG_GETARG_TEXT_PP(0)));
 }
 
-static void
-begin_backup(StringInfo request, PgraftBackupSource source, PgraftBytes path)
-{
-	pgraft_wire_begin(request, PGRAFT_OP_BACKUP);
-	pq_sendbyte(request, (uint8) source);
-	pgraft_wire_put_bytes(request, path);
-}
-
 Datum
 pgraft_kv_backup(PG_FUNCTION_ARGS)
 {
 	StringInfoData request;
 	PgraftBytes path = path_argument(fcinfo, "path");
-	PgraftBackupSource source;
+	bool local;
 
 	pgraft_not_null(fcinfo, 1, "consistency");
-	source =
-		pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL ? PGRAFT_BACKUP_LOCAL : PGRAFT_BACKUP_LINEARIZABLE;
+	local = pgraft_consistency_argument(fcinfo, 1) == PGRAFT_READ_LOCAL;
 	check_file_privilege(true, "pgraft_kv_backup");
-	begin_backup(&request, source, path);
+	pgraft_wire_begin(&request, PGRAFT_OP_BACKUP);
+	pq_sendbyte(&request, local);
+	pgraft_wire_put_bytes(&request, path);
 	return pgraft_named_row_return(fcinfo, call_backup(fcinfo, &request, PGRAFT_CALL_FILE));
-}
-
-Datum
-pgraft_kv_rescue(PG_FUNCTION_ARGS)
-{
-	StringInfoData request;
-	PgraftBytes path = path_argument(fcinfo, "path");
-	int64 log_tail;
-	List *row;
-
-	check_file_privilege(true, "pgraft_kv_rescue");
-	begin_backup(&request, PGRAFT_BACKUP_LOG_TAIL, path);
-	row = call_backup(fcinfo, &request, PGRAFT_CALL_FILE);
-	log_tail = pg_strtoint64(pgraft_column(row, "log_tail", ""));
-	ereport(WARNING, (errmsg("file may lack acknowledged writes and contain uncommitted writes"),
-					  errdetail_plural("It contains %lld log entry that is not known to be committed.",
-									   "It contains %lld log entries that are not known to be committed.",
-									   (unsigned long) log_tail, (long long) log_tail),
-					  errhint("Call pgraft_kv_rescue() on every remaining member. Restore the file with the highest "
-							  "term and, among these, the highest index.")));
-	return pgraft_named_row_return(fcinfo, row);
 }
 
 Datum

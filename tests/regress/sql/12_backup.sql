@@ -10,7 +10,7 @@ SELECT pgraft_kv_put('backup/a', '1'), pgraft_kv_put('backup/b', '2');
 CREATE TEMP TABLE written AS SELECT * FROM pgraft_kv_backup(:'file');
 SELECT file = :'file' AS file, cluster_id, node_id, term = pgraft_get_term() AS term, index > 0 AS index,
        revision = pgraft_kv_revision() AS revision, keys = (SELECT num_entries FROM pgraft_kv_get_stats()) AS keys,
-       created_at BETWEEN now() - interval '1 minute' AND now() + interval '1 minute' AS created, log_tail,
+       created_at BETWEEN now() - interval '1 minute' AND now() + interval '1 minute' AS created,
        bytes = (pg_stat_file(:'file')).size AS bytes, length(sha256)
   FROM written;
 SELECT v.* = w.* AS same FROM pgraft_kv_backup_verify(:'file') v, written w;
@@ -23,7 +23,6 @@ SELECT keys > 0 AS keys FROM pgraft_kv_backup(:'copy', 'local');
 -- errors; show only the SQLSTATE, because the messages contain paths
 \set VERBOSITY sqlstate
 SELECT pgraft_kv_backup(:'file');
-SELECT pgraft_kv_rescue(:'file' || '.rescue');
 SELECT pgraft_init(:'file');
 SELECT pgraft_kv_backup('relative/path');
 SELECT pgraft_kv_backup('');
@@ -35,7 +34,6 @@ SELECT pgraft_kv_backup(current_setting('data_directory') || '.pgraft/backup');
 SELECT pgraft_kv_backup(:'file' || '.other', 'quick');
 SELECT pgraft_kv_backup(NULL);
 SELECT pgraft_kv_backup(:'file' || '.other', NULL);
-SELECT pgraft_kv_rescue(NULL);
 SELECT pgraft_kv_backup_verify(NULL);
 SELECT pgraft_init(NULL);
 SELECT pgraft_kv_backup_verify(:'file' || '.missing');
@@ -47,11 +45,10 @@ SELECT pgraft_kv_backup_verify('backup');
 
 -- in addition to EXECUTE, callers need the right to access server files
 CREATE ROLE pgraft_operator;
-GRANT EXECUTE ON FUNCTION pgraft_kv_backup(text, text), pgraft_kv_rescue(text), pgraft_kv_backup_verify(text),
+GRANT EXECUTE ON FUNCTION pgraft_kv_backup(text, text), pgraft_kv_backup_verify(text),
     pgraft_init(text) TO pgraft_operator;
 SET ROLE pgraft_operator;
 SELECT pgraft_kv_backup('/tmp/backup');
-SELECT pgraft_kv_rescue('/tmp/backup');
 SELECT pgraft_kv_backup_verify('/tmp/backup');
 SELECT pgraft_init('/tmp/backup');
 RESET ROLE;

@@ -15,7 +15,7 @@ BEGIN
     FOR f IN SELECT p.oid FROM pg_proc p JOIN pg_depend d ON d.classid = 'pg_proc'::regclass AND d.objid = p.oid
               WHERE d.deptype = 'e' AND d.refobjid = (SELECT oid FROM pg_extension WHERE extname = 'pgraft')
                 AND p.proname ~ '^pgraft_(kv|lock|unlock|lease)'
-                AND p.proname !~ '^pgraft_kv_(grant|revoke|enforce|backup|rescue)'
+                AND p.proname !~ '^pgraft_kv_(grant|revoke|enforce|backup)'
     LOOP
         EXECUTE format('GRANT EXECUTE ON FUNCTION %s TO grants_app, grants_team, grants_noinherit', f);
     END LOOP;

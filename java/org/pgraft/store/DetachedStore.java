@@ -5,6 +5,7 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.function.BiConsumer;
 import org.lmdbjava.LmdbException;
 import org.lmdbjava.Txn;
@@ -113,12 +114,13 @@ public final class DetachedStore {
      * Prepares a copy as the initial state of the next generation of the same cluster. This is like
      * {@link #prepareNewCluster}, but the members stay.
      *
-     * @param failover the next version of the state of failover
+     * @param failover the next version of the state of failover; empty to keep it
      */
-    public static void prepareNewGeneration(Path directory, VersionedRecord failover) throws IOException {
+    public static void prepareNewGeneration(Path directory, Optional<VersionedRecord> failover) throws IOException {
         prepare(
                 directory,
-                (tables, txn) -> RecordTable.failover(tables.meta()).set(txn, failover.version(), failover.state()));
+                (tables, txn) -> failover.ifPresent(
+                        next -> RecordTable.failover(tables.meta()).set(txn, next.version(), next.state())));
     }
 
     private static void prepare(Path directory, BiConsumer<Tables, Txn<ByteBuffer>> change) throws IOException {

@@ -26,7 +26,6 @@ public record Backup(BackupFacts facts, long bytes, String digest) {
                 .count("revision", facts.revision())
                 .count("keys", facts.keys())
                 .time("created_at", facts.createdMillis())
-                .value("log_tail", facts.logTail())
                 .value("bytes", bytes)
                 .value("sha256", digest)));
     }

@@ -12,11 +12,9 @@ import org.pgraft.store.LogPosition;
  * @param node the node that wrote the backup
  * @param position the last applied log entry
  * @param createdMillis when it was written, in milliseconds of the Unix epoch
- * @param logTail the number of log entries that the node had not applied before, and that may not have been committed;
- *     0 except for a rescue
  */
 public record BackupFacts(
-        String clusterId, int node, LogPosition position, long revision, long keys, long createdMillis, long logTail) {
+        String clusterId, int node, LogPosition position, long revision, long keys, long createdMillis) {
 
     /** The format in the file. */
     public ByteBuffer encode() {
@@ -28,7 +26,6 @@ public record BackupFacts(
                 .i64(revision)
                 .i64(keys)
                 .i64(createdMillis)
-                .i64(logTail)
                 .done();
     }
 
@@ -40,7 +37,7 @@ public record BackupFacts(
     static BackupFacts decode(ByteBuffer bytes) throws PgraftException {
         final WireReader in = new WireReader(bytes, "backup header");
         final BackupFacts facts = new BackupFacts(
-                in.text(), in.i32(), new LogPosition(in.i64(), in.i64()), in.i64(), in.i64(), in.i64(), in.i64());
+                in.text(), in.i32(), new LogPosition(in.i64(), in.i64()), in.i64(), in.i64(), in.i64());
         in.end();
         return facts;
     }

@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.pgraft.node.protocol.PgraftException;
@@ -35,8 +34,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class Backups {
     private static final Logger LOG = LoggerFactory.getLogger(Backups.class);
-
-    private static final long LEADER_WAIT_NANOS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     private final String clusterId;
     private final int self;
@@ -69,46 +66,24 @@ public final class Backups {
         this.executor = executor;
     }
 
-    /** How long a rescue waits for a leader, given the remaining time of the request. */
-    public static long leaderWaitNanos(long nanos) {
-        return Math.min(nanos / 2, LEADER_WAIT_NANOS_MAX);
-    }
-
     /** Writes the current state of a store to a new file. The response describes the backup. */
     public CompletableFuture<ByteBuffer> write(Store store, String path, BooleanSupplier expired) {
         return work(() -> {
             final Path target = paths.toWrite(path);
             SnapshotWriter.write(store, staging);
-            return finish(target, 0, expired);
+            final DetachedStore.Content content = content(staging, "the store of this server is corrupted");
+            if (!trustsConfiguration.getAsBoolean() && DetachedStore.removeConfiguration(staging)) {
+                LOG.warn("the backup omits the configuration of the cluster, because this node does not use it");
+            }
+            final BackupFacts facts = new BackupFacts(
+                    clusterId, self, content.position(), content.revision(), content.keys(), wallMillis.getAsLong());
+            final Backup written = BackupFile.write(target, facts, DetachedStore.file(staging), expired);
+            LOG.info(
+                    "wrote backup \"{}\" at log index {}",
+                    target,
+                    content.position().index());
+            return written.response();
         });
-    }
-
-    /**
-     * Writes the state and all remaining log entries of a node, committed or not, to a new file. The response describes
-     * the backup.
-     */
-    public CompletableFuture<ByteBuffer> rescue(RescueCopy source, String path, BooleanSupplier expired) {
-        return work(() -> {
-            final Path target = paths.toWrite(path);
-            final long tail = source.copyInto(staging);
-            LOG.warn("writing a rescue to \"{}\"; {} of its log entries may not have been committed", target, tail);
-            return finish(target, tail, expired);
-        });
-    }
-
-    private ByteBuffer finish(Path target, long tail, BooleanSupplier expired) throws PgraftException, IOException {
-        final DetachedStore.Content content = content(staging, "the store of this server is corrupted");
-        if (!trustsConfiguration.getAsBoolean() && DetachedStore.removeConfiguration(staging)) {
-            LOG.warn("the backup omits the configuration of the cluster, because this node does not use it");
-        }
-        final BackupFacts facts = new BackupFacts(
-                clusterId, self, content.position(), content.revision(), content.keys(), wallMillis.getAsLong(), tail);
-        final Backup written = BackupFile.write(target, facts, DetachedStore.file(staging), expired);
-        LOG.info(
-                "wrote backup \"{}\" at log index {}",
-                target,
-                content.position().index());
-        return written.response();
     }
 
     /** Reads and verifies a backup. The response describes it. */

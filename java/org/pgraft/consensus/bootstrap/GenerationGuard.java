@@ -129,7 +129,7 @@ public final class GenerationGuard {
             if (identity.enter(next)) {
                 if (identity.identity().member()) {
                     LOG.warn(
-                            "the cluster was recovered at {}; this server is fenced until it follows the new primary",
+                            "the cluster was recovered at {}; this server is fenced until it has rejoined",
                             ClusterGeneration.time(next));
                 }
                 left.run();

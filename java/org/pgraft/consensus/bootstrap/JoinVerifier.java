@@ -156,11 +156,6 @@ public final class JoinVerifier {
         }
     }
 
-    /** Whether a leader has sent the current members to this node while it waits. */
-    public synchronized boolean hearsLeader() {
-        return !learned.isEmpty();
-    }
-
     /** Whether a node may belong to the same cluster as this node. */
     synchronized boolean concerns(int node) {
         return initial.containsKey(node)

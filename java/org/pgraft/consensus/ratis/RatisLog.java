@@ -70,11 +70,11 @@ final class RatisLog implements LogReader {
 
     /** Applies the entries up to the last one at the time of the call. */
     @Override
-    public long applyTo(Store store) throws IOException {
+    public void applyTo(Store store) throws IOException {
         final long first = store.position().index() + 1;
         final TermIndex last = log.getLastEntryTermIndex();
         if (last == null) {
-            return 0;
+            return;
         }
         for (long index = first; index <= last.getIndex(); index++) {
             final LogEntryProto entry = log.get(index);
@@ -87,7 +87,6 @@ final class RatisLog implements LogReader {
         if (!last.equals(log.getTermIndex(last.getIndex())) && last.getIndex() >= first) {
             throw changed();
         }
-        return Math.max(0, last.getIndex() + 1 - first);
     }
 
     private static IOException changed() {

@@ -73,7 +73,7 @@ public final class LostMajority {
     /** No member has left this generation, so none keeps its data. */
     private static final long UNKNOWN_GENERATION = -1;
 
-    private static final String REPEAT = "Run pgraft status. If there is no primary, repeat the command.";
+    private static final String REPEAT = "Run pgraft status. If the cluster does not work, repeat the command.";
 
     /** What the engine of this node provides. Any thread calls it. */
     public interface Node {
@@ -90,7 +90,8 @@ public final class LostMajority {
         /** See {@link Survivor#configurations}; empty if they are unknown. */
         List<Set<Integer>> configurations();
 
-        ServerReport server() throws PgraftException;
+        /** Empty without failover: a recovery then concerns only the keys. */
+        Optional<ServerReport> server() throws PgraftException;
 
         /** Whether the server has replayed all of its WAL, and does not delay that. */
         boolean hasReplayed();
@@ -195,7 +196,7 @@ public final class LostMajority {
         if (!accepted.isEmpty()) {
             if (!accepted.equals(copy.nameOf(founder))) {
                 throw refused(
-                        "server \"" + accepted + "\" is not the survivor with the most WAL",
+                        "server \"" + accepted + "\" is not the survivor with the most data",
                         "That is \"" + copy.nameOf(founder) + "\".",
                         "Repeat the command.");
             }
@@ -347,11 +348,14 @@ public final class LostMajority {
     private Survivor survivor(Copy copy, long archiveNanos) throws PgraftException {
         // In the other order, the end of the WAL could be from before the end of the replay.
         final boolean replayed = node.hasReplayed();
-        final ServerReport server = node.server();
-        final WalEnd wal = Survivor.walOf(server, copy.state());
-        final String obstacle =
-                copy.members().containsKey(self) ? Survivor.obstacleOf(server, copy.state()) : "is not a member";
-        final boolean asks = archiveNanos > 0 && obstacle.isEmpty() && !node.hasLeader();
+        final Optional<ServerReport> server = node.server();
+        final FailoverState state = copy.state();
+        final WalEnd wal = server.map(report -> Survivor.walOf(report, state)).orElse(WalEnd.EMPTY);
+        final String obstacle = copy.members().containsKey(self)
+                ? server.map(report -> Survivor.obstacleOf(report, state))
+                        .orElseGet(() -> Survivor.obstacleWithoutFailover(state))
+                : "is not a member";
+        final boolean asks = archiveNanos > 0 && server.isPresent() && obstacle.isEmpty() && !node.hasLeader();
         return new Survivor(
                 self,
                 node.hasLeader(),
@@ -360,11 +364,12 @@ public final class LostMajority {
                 copy.log(),
                 copy.revision(),
                 wal,
-                Math.max(copy.state().epoch(), server.promised()),
+                Math.max(state.epoch(), server.map(ServerReport::promised).orElse(0L)),
                 obstacle,
-                Survivor.isRecovered(server, copy.state(), copy.current()),
+                server.filter(report -> Survivor.isRecovered(report, state, copy.current()))
+                        .isPresent(),
                 replayed,
-                asks ? node.archived(wal, copy.state(), archiveNanos) : ArchivedWal.NOTHING);
+                asks ? node.archived(wal, state, archiveNanos) : ArchivedWal.NOTHING);
     }
 
     private CompletableFuture<ByteBuffer> found(int sender, ByteBuffer order) {
@@ -374,15 +379,17 @@ public final class LostMajority {
             final Survivor own = survivor(copy, 0);
             new Survivors(new Rules(), own.members(), Map.of(self, own), copy.state(), copy::nameOf).founder();
             final long previous = identity.identity().generation().current();
-            final FailoverState first = new NewGeneration(new Rules())
-                    .begin(
-                            copy.state(),
-                            copy.current() ? previous : UNKNOWN_GENERATION,
-                            self,
-                            copy.members().keySet(),
-                            in.getLatestEpoch());
+            final Optional<VersionedRecord> failover = node.server()
+                    .map(server -> new NewGeneration(new Rules())
+                            .begin(
+                                    copy.state(),
+                                    copy.current() ? previous : UNKNOWN_GENERATION,
+                                    self,
+                                    copy.members().keySet(),
+                                    in.getLatestEpoch()))
+                    .map(first -> new VersionedRecord(first.version(), first.encode()));
             DetachedStore.check(backups.staging());
-            DetachedStore.prepareNewGeneration(backups.staging(), new VersionedRecord(first.version(), first.encode()));
+            DetachedStore.prepareNewGeneration(backups.staging(), failover);
             final long generation = ClusterGeneration.after(previous, self, System.currentTimeMillis());
             final Path recovered = files.recovered(generation);
             DurableFile.createDirectory(recovered);
@@ -394,7 +401,7 @@ public final class LostMajority {
                 DurableFile.delete(recovered);
                 throw e;
             }
-            LOG.warn("recovering the cluster with this server as its primary, by order of an operator");
+            LOG.warn("recovering the cluster with the data of this server, by order of an operator");
             node.restart();
             return Responses.success();
         });

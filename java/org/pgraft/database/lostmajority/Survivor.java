@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Set;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.proto.PeerProtos.MemberIdsProto;
 import org.pgraft.node.proto.PeerProtos.SurvivorProto;
@@ -21,7 +22,7 @@ import org.pgraft.store.LogPosition;
  * @param configurations its voters: two sets during a change of the members, otherwise one
  * @param log the end of its Raft log
  * @param revision the revision of its keys at this end
- * @param wal the end of its WAL; {@link WalEnd#EMPTY} if it has no data of the cluster
+ * @param wal the end of its WAL; {@link WalEnd#EMPTY} if it has no data of the cluster, or no failover
  * @param epoch the latest epoch that it knows
  * @param obstacle why its server cannot become the primary, as a clause; empty if it can
  * @param recovered whether its WAL continues the last recovery
@@ -68,6 +69,16 @@ public record Survivor(
             return "has no complete copy of the data";
         }
         return server.member().priority() == 0 ? "has pgraft.failover_priority 0" : "";
+    }
+
+    /**
+     * The {@link #obstacle} of a member without failover. It would keep the state of failover, which can be outdated.
+     * So no other member may still elect primaries by that state.
+     */
+    static String obstacleWithoutFailover(FailoverState state) {
+        return state.epoch() == 0 || state.orders().mode() == Orders.Mode.DISABLED
+                ? ""
+                : "has pgraft.failover = off, but the cluster uses failover";
     }
 
     /** The binary format. */

@@ -19,7 +19,8 @@ import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
- * Decides whether a recovery is needed, and chooses its founder: the survivor with the most WAL. Immutable.
+ * Decides whether a recovery is needed, and chooses its founder: the survivor with the most WAL, and then with the
+ * latest Raft log. Without failover, only the log counts. Immutable.
  *
  * @param members the ids of all members
  * @param found the members that have responded. A server with an empty directory is not one of them
@@ -80,7 +81,7 @@ public record Survivors(
                 SqlState.WRONG_STATE,
                 "a majority of the members responds, so there is nothing to recover",
                 "",
-                "Run pgraft status. Replace a lost machine with pgraft join --replace=NAME.");
+                "Run pgraft status. Replace a lost machine with pgraft join --replace=NAME, or pgraft_replace_node().");
     }
 
     /** The longest log has the latest members and voters. */

@@ -123,27 +123,12 @@ public sealed interface AdminRequest extends Request {
      */
     record Hash(long revision) implements AdminRequest {}
 
-    /** Which state a backup contains; in the order of the wire codes. */
-    enum BackupSource {
-        /** This node's state, at least as new as the leader's when the request started. */
-        LINEARIZABLE,
-        /** This node's state. No other node is asked. */
-        LOCAL,
-        /** This node's state and all newer entries of its log, committed or not. Only if there is no leader. */
-        LOG_TAIL
-    }
-
-    /** Writes a backup to a file on the server. Body: source (1), path. Response: a {@link NamedRow}. */
-    record Backup(BackupSource source, String path) implements AdminRequest {
-        static Backup read(WireReader in) throws PgraftException {
-            final int source = in.u8();
-            if (source >= BackupSource.values().length) {
-                throw new PgraftException(
-                        SqlState.NOT_SUPPORTED, "backup source " + source + " is not supported by this node");
-            }
-            return new Backup(BackupSource.values()[source], in.text());
-        }
-    }
+    /**
+     * Writes a backup to a file on the server. Body: local (1), path. Response: a {@link NamedRow}.
+     *
+     * @param local whether no other node is asked. Otherwise the state is at least as new as the leader's was
+     */
+    record Backup(boolean local, String path) implements AdminRequest {}
 
     /** Reads and verifies a backup. Body: path. Response: a {@link NamedRow}. */
     record BackupVerify(String path) implements AdminRequest {}

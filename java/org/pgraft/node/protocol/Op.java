@@ -135,7 +135,7 @@ public sealed interface Op {
         SET_DEBUG(48, AdminRequest.SetDebug.class, in -> new AdminRequest.SetDebug(in.flag())),
         SNAPSHOT(50, AdminRequest.Snapshot.class, in -> new AdminRequest.Snapshot()),
         HASH(51, AdminRequest.Hash.class, in -> new AdminRequest.Hash(in.i64())),
-        BACKUP(52, AdminRequest.Backup.class, AdminRequest.Backup::read),
+        BACKUP(52, AdminRequest.Backup.class, in -> new AdminRequest.Backup(in.flag(), in.text())),
         BACKUP_VERIFY(53, AdminRequest.BackupVerify.class, in -> new AdminRequest.BackupVerify(in.text())),
         RESTORE(54, AdminRequest.Restore.class, in -> new AdminRequest.Restore(in.text()));
 

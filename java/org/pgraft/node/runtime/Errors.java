@@ -229,15 +229,7 @@ public final class Errors {
                 "could not write the backup: this node did not catch up with a leader in time",
                 "No file was written.",
                 "Retry the request. To back up the state of this node, which may be older, run pgraft_kv_backup(path,"
-                        + " 'local'). If a majority of the members is permanently lost, run pgraft_kv_rescue(path).");
-    }
-
-    public static Failure rescueNotNeeded() {
-        return new Failure(
-                SqlState.WRONG_STATE,
-                "the cluster has a leader",
-                "A rescue is only needed when a majority of the members is permanently lost.",
-                "Use pgraft_kv_backup().");
+                        + " 'local'). If a majority of the members is permanently lost, run pgraft recover.");
     }
 
     public static Failure corrupted(String message, String detail) {

@@ -119,8 +119,11 @@ public record Survival(Boolean survives, String verdict, String reason, String h
                         false,
                         verdict,
                         "fewer than three members vote",
-                        "The others get their votes when they stream. Run pgraft doctor, or replace lost ones with"
-                                + " pgraft join --replace.");
+                        failover
+                                ? "The others get their votes when they stream. Run pgraft doctor, or replace lost ones"
+                                        + " with pgraft join --replace."
+                                : "Give the others their votes with pgraft_add_node(), or replace lost ones with"
+                                        + " pgraft_replace_node().");
         };
     }
 

@@ -87,7 +87,7 @@ record LocalEngine(LocalServer server, Path folder) {
         final Properties response = request.response()
                 .orElseThrow(() -> ToolException.unknown(
                         "the pgraft worker of this server has not answered",
-                        "Run pgraft status. If there is no primary, repeat the command."));
+                        "Run pgraft status. If the cluster does not work, repeat the command."));
         if (response.containsKey("sqlstate")) {
             throw error(response);
         }

@@ -5,6 +5,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Supplier;
 import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
@@ -22,8 +23,9 @@ import picocli.CommandLine.Mixin;
 @Command(
         header = "Continue with the surviving members after the majority is lost.",
         description = "The command refuses while a majority responds. It shows what can be lost, and asks. The survivor"
-                + " with the most WAL becomes the primary, and the others follow it. A lost member that returns is"
-                + " fenced at its first contact with them.")
+                + " with the most WAL becomes the primary, and the others follow it. Without failover, the survivor"
+                + " with the latest keys becomes the leader. A lost member that returns is fenced at its first contact"
+                + " with them.")
 public final class RecoverCommand implements Action {
     private static final Duration USUAL_LIMIT = Duration.ofMinutes(5);
 
@@ -46,21 +48,29 @@ public final class RecoverCommand implements Action {
     public void run(Output out) throws IOException, InterruptedException {
         final Optional<LocalEngine> engine = LocalEngine.of(target);
         final List<Row> members = engine.isPresent() ? engine.get().recover("") : survey();
+        // With failover, the chosen member always has WAL.
+        final boolean failover = members.stream().anyMatch(member -> member.text("lsn") != null);
         final List<String> plan = new ArrayList<>();
-        members.forEach(member -> plan.add(describe(member)));
-        lastCommit().ifPresent(plan::add);
+        members.forEach(member -> plan.add(describe(member, failover)));
+        if (failover) {
+            lastCommit().ifPresent(plan::add);
+        }
         final String founder = named(members, "chosen").get(0);
         members.stream()
                 .filter(member -> member.text("warning") != null)
                 .forEach(member -> plan.add("warning: " + member.text("name") + ": " + member.text("warning")));
-        plan.add("warning: commits and changes of keys that " + founder
+        plan.add("warning: " + (failover ? "commits and " : "") + "changes of keys that " + founder
                 + " lacks are lost, also if they were acknowledged");
         plan.add("warning: if a majority of the old voters still runs, it accepts writes until it reaches a survivor");
         plan.add("warning: never run this command on a copy of a machine; it would fence the original cluster");
-        plan.add("make " + founder + " the primary");
+        plan.add("make " + founder + (failover ? " the primary" : " the leader, and give each survivor a vote"));
         if (confirmation.approve(out, plan, "Continue without " + String.join(", ", named(members, "lost")) + "?")) {
             order(engine, founder);
-            follow(founder, named(members, "survivor"), out);
+            if (failover) {
+                follow(founder, named(members, "survivor"), out);
+            } else {
+                giveVotes(named(members, "survivor"), out);
+            }
         }
     }
 
@@ -89,9 +99,12 @@ public final class RecoverCommand implements Action {
                 .toList();
     }
 
-    private static String describe(Row member) {
+    private static String describe(Row member, boolean failover) {
         if (member.text("state").equals("lost")) {
             return member.text("name") + " does not respond, or has lost its files";
+        }
+        if (!failover) {
+            return member.text("name") + " has the keys up to revision " + member.text("revision");
         }
         return member.text("name")
                 + (member.text("lsn") == null
@@ -148,6 +161,33 @@ public final class RecoverCommand implements Action {
                         .withDetail("Its state is: " + member.condition() + ".");
             }
         }
+    }
+
+    /** The founder is the only voter at first. Without failover, it gives no votes by itself. */
+    private void giveVotes(List<String> survivors, Output out) throws IOException, InterruptedException {
+        final Supplier<Session> sessions = target.sessions();
+        final Progress progress = new Progress(out, () -> {
+            try (Session session = sessions.get()) {
+                final Members members = Members.current(session.quiet());
+                survivors.stream()
+                        .map(members::named)
+                        .filter(member -> member.healthy() && !member.votes())
+                        .forEach(member -> session.rows(
+                                "SELECT pgraft_add_node($1, $2, $3)", member.id(), member.host(), member.port()));
+                return members;
+            }
+        });
+        if (!progress.await(
+                limit.or(USUAL_LIMIT),
+                members -> members.leader().isPresent()
+                        && survivors.stream().map(members::named).allMatch(MemberStatus::votes))) {
+            throw ToolException.unknown(
+                    "not all survivors vote yet", "Run pgraft status, and give them votes with pgraft_add_node().");
+        }
+        final String leader = progress.servers().leader().orElseThrow().name();
+        out.say(leader + " is the leader");
+        out.field("leader", leader);
+        FaultTolerance.of(progress.servers()).report(out);
     }
 
     private static boolean haveVotes(Members servers) {

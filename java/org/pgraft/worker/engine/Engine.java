@@ -170,14 +170,7 @@ public final class Engine {
                 () -> OpenPort.trustsConfiguration(settings),
                 threads.saving());
         this.offline = new OfflineNode(
-                files,
-                () -> run.storage(),
-                storeLimits(),
-                backups,
-                host.clock(),
-                this,
-                this::isOffline,
-                () -> run.joinVerifier().hearsLeader());
+                files, () -> run.storage(), storeLimits(), backups, host.clock(), this, this::isOffline);
     }
 
     /**

@@ -15,7 +15,6 @@ import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.pgraft.consensus.backup.Backups;
-import org.pgraft.consensus.backup.RescueCopy;
 import org.pgraft.consensus.bootstrap.DirectoryProbe;
 import org.pgraft.consensus.bootstrap.OpenPort;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
@@ -442,11 +441,11 @@ final class Replica implements SurvivingNode.Running {
                         && silentNanos < TimeUnit.MILLISECONDS.toNanos(settings.electionTimeoutMillis()));
     }
 
-    /** See {@link RescueCopy#copyInto}. Blocks. */
+    /** Blocks. */
     @Override
     public void copyStore(Path directory) throws PgraftException, IOException {
         final Supplier<PgraftException> closed = () -> new PgraftException(Errors.installingSnapshot());
-        RescueCopy.copy(store.get().orElseThrow(closed), raft.log().orElseThrow(closed), directory);
+        raft.log().orElseThrow(closed).copy(store.get().orElseThrow(closed), directory);
     }
 
     List<SiteLag> siteLags() {

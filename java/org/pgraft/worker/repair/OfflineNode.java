@@ -5,12 +5,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.pgraft.consensus.backup.Backups;
-import org.pgraft.consensus.backup.RescueCopy;
 import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Failure;
@@ -27,7 +24,7 @@ import org.pgraft.store.files.StoreDirectory;
 /**
  * Handles requests on a member that waits for the other members and has not opened its log and store. After the
  * majority is lost, a restarted member may wait forever, and its files may be all that is left. It can verify backups
- * and write a backup from its files.
+ * and copy its store for a recovery.
  *
  * <p>Thread-safe. The files are read under the lock that this node also takes to open its log and store.
  */
@@ -39,14 +36,12 @@ public final class OfflineNode {
     private final BootClock clock;
     private final Object lock;
     private final BooleanSupplier offline;
-    private final BooleanSupplier hearsLeader;
 
     /**
      * @param storage the files of this node's Raft group, if it is a member
      * @param limits how the store is opened
      * @param lock held while this node opens its log and store
      * @param offline whether this node is a member with closed log and store; called under the lock
-     * @param hearsLeader whether this node has heard from a leader
      */
     public OfflineNode(
             DataDirectory files,
@@ -55,8 +50,7 @@ public final class OfflineNode {
             Backups backups,
             BootClock clock,
             Object lock,
-            BooleanSupplier offline,
-            BooleanSupplier hearsLeader) {
+            BooleanSupplier offline) {
         this.files = files;
         this.storage = storage;
         this.limits = limits;
@@ -64,7 +58,6 @@ public final class OfflineNode {
         this.clock = clock;
         this.lock = lock;
         this.offline = offline;
-        this.hearsLeader = hearsLeader;
     }
 
     /** The response to a request that needs no other node; empty if the request must wait. */
@@ -79,13 +72,6 @@ public final class OfflineNode {
         if (request instanceof AdminRequest.BackupVerify verify) {
             return Optional.of(backups.verify(verify.path(), expired));
         }
-        if (request instanceof AdminRequest.Backup backup && backup.source() == AdminRequest.BackupSource.LOG_TAIL) {
-            // If there is a leader, a node that has just started hears from it shortly.
-            final Executor later = CompletableFuture.delayedExecutor(
-                    Math.max(0, Backups.leaderWaitNanos(deadlineNanos - clock.nanos())), TimeUnit.NANOSECONDS);
-            return Optional.of(CompletableFuture.runAsync(() -> {}, later)
-                    .thenCompose(waited -> backups.rescue(this::copyInto, backup.path(), expired)));
-        }
         return Optional.empty();
     }
 
@@ -94,30 +80,21 @@ public final class OfflineNode {
                 "this node is not a member waiting for its cluster", "Check pgraft_node_status(), and try again.");
     }
 
-    private long copyInto(Path directory) throws PgraftException, IOException {
-        synchronized (lock) {
-            if (offline.getAsBoolean() && hearsLeader.getAsBoolean()) {
-                throw new PgraftException(Errors.rescueNotNeeded());
-            }
-            return copyStore(directory);
-        }
-    }
-
-    /** See {@link RescueCopy#copyInto}. */
-    public long copyStore(Path directory) throws PgraftException, IOException {
+    /** Copies the store with all entries of the log, committed or not. */
+    public void copyStore(Path directory) throws PgraftException, IOException {
         synchronized (lock) {
             if (!offline.getAsBoolean()) {
                 throw new PgraftException(notOffline());
             }
-            return copy(files, storage.get(), directory);
+            copy(files, storage.get(), directory);
         }
     }
 
     /** The same for any files that are not open. */
-    public long copy(DataDirectory source, GroupStorage group, Path directory) throws PgraftException, IOException {
+    public void copy(DataDirectory source, GroupStorage group, Path directory) throws PgraftException, IOException {
         final GroupStorage.Closed closed = group.readClosed().orElseThrow(() -> new PgraftException(notOffline()));
         try (Store store = new StoreDirectory(source.store(), limits).open(closed.snapshot())) {
-            return RescueCopy.copy(store, closed.tail(), directory);
+            closed.tail().copy(store, directory);
         }
     }
 }

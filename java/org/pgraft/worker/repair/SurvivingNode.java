@@ -63,25 +63,20 @@ public record SurvivingNode(
     }
 
     /**
-     * The founder can fail before this node has its log, or before this server has followed it. The data of the server
-     * then belongs to the state from before.
+     * The founder can fail before this node has its log, or before this server has followed it. The keys, or the data
+     * of the server, then belong to the state from before.
      */
     @Override
     public boolean copyStore(Path directory) throws PgraftException, IOException {
-        if (!settings.failover().enabled()) {
-            throw new PgraftException(Errors.wrongState(
-                    "this cluster has no failover",
-                    "Save its keys with pgraft_kv_rescue(), and restore them into a new cluster."));
-        }
         copyCurrent(directory);
-        if (describesServer(directory)) {
+        if (describesNode(directory)) {
             return true;
         }
         for (DataDirectory old : new DataDirectory(settings.dataDir()).retired()) {
             for (Path group : DurableFile.list(old.raft())) {
                 final UUID id = UUID.fromString(group.getFileName().toString());
                 offline.copy(old, groups.apply(old, id), directory);
-                if (describesServer(directory)) {
+                if (describesNode(directory)) {
                     return false;
                 }
             }
@@ -99,8 +94,11 @@ public record SurvivingNode(
         }
     }
 
-    private boolean describesServer(Path directory) throws PgraftException, IOException {
+    private boolean describesNode(Path directory) throws PgraftException, IOException {
         try (Store store = DetachedStore.open(directory)) {
+            if (!settings.failover().enabled()) {
+                return !store.members().isEmpty();
+            }
             final VersionedRecord record = store.failover();
             return record.version() != 0
                     && !FailoverState.decode(record.state()).orders().recovery().isPending(settings.nodeId());
@@ -120,13 +118,16 @@ public record SurvivingNode(
     }
 
     @Override
-    public ServerReport server() throws PgraftException {
+    public Optional<ServerReport> server() throws PgraftException {
+        if (!settings.failover().enabled()) {
+            return Optional.empty();
+        }
         final ServerReport.Member self = new ServerReport.Member(
                 settings.nodeId(), "", settings.failover().priority());
         for (int attempt = 0; attempt < REPORT_ATTEMPTS; attempt++) {
             final Optional<ServerReport> report = postgres.report(self);
             if (report.isPresent()) {
-                return report.get();
+                return report;
             }
             LockSupport.parkNanos(REPORT_PAUSE_NANOS);
         }

@@ -124,7 +124,7 @@ final class LaterFormatsTest extends EngineFixture {
         TestStore.create(store).close();
         TestStore.setVersion(store, Formats.LATER);
         Path file = temp.resolve("backup");
-        BackupFacts facts = new BackupFacts("old", 1, new LogPosition(1, 1), 1, 0, 0, 0);
+        BackupFacts facts = new BackupFacts("old", 1, new LogPosition(1, 1), 1, 0, 0);
         BackupFile.write(file, facts, DetachedStore.file(store), () -> false);
         byte[] before = Files.readAllBytes(file);
         TestEngine engine = SampleMember.engine(temp, "new", Ports.take());
@@ -171,7 +171,7 @@ final class LaterFormatsTest extends EngineFixture {
     }
 
     @Test
-    void when_a_rescue_finds_data_of_a_later_version_then_the_error_does_not_blame_the_disk() {
+    void when_a_recovery_finds_data_of_a_later_version_then_the_error_does_not_blame_the_disk() {
         LaterVersionException later = new LaterVersionException("log entry 7 needs a later version of pgraft");
         assertEquals(
                 new Failure(SqlState.NOT_SUPPORTED, later.getMessage(), "", LaterVersionException.HINT),

@@ -80,7 +80,7 @@ final class SnapshotTest {
         assertEquals(store.hash(), installed.hash(), "the log brings it up to date");
     }
 
-    /** A rescue applies the whole log to such a copy, after a power failure before the first snapshot. */
+    /** A recovery applies the whole log to such a copy, after a power failure before the first snapshot. */
     @Test
     void when_a_store_has_applied_nothing_then_it_can_be_copied() throws Exception {
         try (Store empty = receiver.open(Optional.empty())) {

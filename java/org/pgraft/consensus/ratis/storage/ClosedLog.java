@@ -22,10 +22,9 @@ public record ClosedLog(RaftStorage storage, long snapshot) implements LogTail {
     private static final int RECORD_BYTES_MORE = 64;
 
     @Override
-    public long applyTo(Store store) throws IOException {
+    public void applyTo(Store store) throws IOException {
         new LogSegments(DirectorySync.FSYNC)
                 .open(storage.getStorageDir().getCurrentDir().toPath(), snapshot);
-        final long applied = store.position().index();
         // The segments are sorted. Otherwise the store would reject the first entry out of order.
         for (LogSegmentPath segment : LogSegmentPath.getLogSegmentPaths(storage)) {
             LogSegment.readSegmentFile(
@@ -36,7 +35,6 @@ public record ClosedLog(RaftStorage storage, long snapshot) implements LogTail {
                     null,
                     entry -> applyUnchecked(entry, store));
         }
-        return store.position().index() - applied;
     }
 
     private static void applyUnchecked(LogEntryProto entry, Store store) {

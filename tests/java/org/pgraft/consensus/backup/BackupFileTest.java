@@ -23,7 +23,7 @@ import org.pgraft.store.LogPosition;
 /** The format of backup files, and the rejection of truncated and corrupted files. The store in them is not read. */
 final class BackupFileTest {
     private static final BackupFacts FACTS =
-            new BackupFacts("a cluster", 3, new LogPosition(7, 4711), 99, 12, 1_700_000_000_123L, 5);
+            new BackupFacts("a cluster", 3, new LogPosition(7, 4711), 99, 12, 1_700_000_000_123L);
     private static final int FORMAT_AT = 8;
 
     @TempDir

@@ -104,7 +104,7 @@ final class RestoreTest extends EngineFixture {
         }
         final DetachedStore.Content content = DetachedStore.check(planted);
         final BackupFacts facts =
-                new BackupFacts("open", 1, content.position(), content.revision(), content.keys(), 0, 0);
+                new BackupFacts("open", 1, content.position(), content.revision(), content.keys(), 0);
         Files.delete(file);
         BackupFile.write(file, facts, DetachedStore.file(planted), () -> false);
         final TestEngine node = fresh(1);
@@ -273,7 +273,7 @@ final class RestoreTest extends EngineFixture {
 
     @Test
     void when_the_digest_matches_but_the_store_is_invalid_then_the_restore_is_rejected() throws Exception {
-        final BackupFacts facts = new BackupFacts("pgraft", 1, new LogPosition(1, 1), 1, 0, 0, 0);
+        final BackupFacts facts = new BackupFacts("pgraft", 1, new LogPosition(1, 1), 1, 0, 0);
         final Path none = Files.write(temp.resolve("none"), new byte[100_000]);
         final Path forged = temp.resolve("forged");
         BackupFile.write(forged, facts, none, () -> false);
@@ -302,8 +302,7 @@ final class RestoreTest extends EngineFixture {
                 facts.position(),
                 facts.revision() + 1,
                 facts.keys(),
-                facts.createdMillis(),
-                0);
+                facts.createdMillis());
         final Path forged = temp.resolve("forged");
         BackupFile.write(forged, other, DetachedStore.file(store), () -> false);
         final TestEngine node = fresh(1);

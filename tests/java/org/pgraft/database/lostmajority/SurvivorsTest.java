@@ -10,6 +10,8 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.rules.ArchivedWal;
+import org.pgraft.database.rules.FailoverState;
+import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ThreeServers;
 import org.pgraft.node.protocol.NamedRow;
@@ -92,6 +94,15 @@ final class SurvivorsTest {
                 .decode(NamedRow.response(survivors.rows()))
                 .toString();
         assertTrue(rows.contains("may have more WAL than it has replayed"), rows);
+    }
+
+    @Test
+    void when_the_cluster_uses_failover_then_a_member_without_it_cannot_continue() {
+        FailoverState state = servers.state;
+        assertTrue(Survivor.obstacleWithoutFailover(state).contains("the cluster uses failover"));
+        assertEquals(
+                "",
+                Survivor.obstacleWithoutFailover(state.withOrders(state.orders().withMode(Orders.Mode.DISABLED))));
     }
 
     @Test

@@ -88,16 +88,11 @@ public final class MessageFormatsTest {
 
     private void collect() throws Exception {
         Samples.requests().forEach(this::addRequest);
-        // These two enums are sent as their ordinal.
+        // This enum is sent as its ordinal.
         for (FailoverRequest.Kind kind : FailoverRequest.Kind.values()) {
             addRequest(
                     new FailoverRequest.Order(kind, "", false),
                     Samples.op(36).u8(kind.ordinal()).text("").u8(0).done());
-        }
-        for (AdminRequest.BackupSource source : AdminRequest.BackupSource.values()) {
-            addRequest(
-                    new AdminRequest.Backup(source, "f"),
-                    Samples.op(52).u8(source.ordinal()).text("f").done());
         }
         for (Sample sample : new MessagesTest().samples()) {
             Object value = sample.value();

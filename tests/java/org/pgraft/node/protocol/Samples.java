@@ -168,8 +168,8 @@ final class Samples {
         all.put(new AdminRequest.Snapshot(), op(50).done());
         all.put(new AdminRequest.Hash(8), op(51).i64(8).done());
         all.put(
-                new AdminRequest.Backup(AdminRequest.BackupSource.LOG_TAIL, "/a/file"),
-                op(52).u8(2).text("/a/file").done());
+                new AdminRequest.Backup(true, "/a/file"),
+                op(52).u8(1).text("/a/file").done());
         all.put(new AdminRequest.BackupVerify("/a/file"), op(53).text("/a/file").done());
         all.put(new AdminRequest.Restore("/a/file"), op(54).text("/a/file").done());
         return all;

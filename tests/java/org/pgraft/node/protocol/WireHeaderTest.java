@@ -56,7 +56,6 @@ final class WireHeaderTest {
     @Test
     void when_a_request_contains_an_enum_then_the_engine_has_the_same_constants() {
         assertEquals(ordinals(FailoverRequest.Kind.values()), enumerators("ORDER"));
-        assertEquals(ordinals(AdminRequest.BackupSource.values()), enumerators("BACKUP"));
         assertEquals(ordinals(Comparison.Target.values()), enumerators("TARGET"));
         assertEquals(ordinals(Comparison.Relation.values()), enumerators("COMPARE"));
         assertEquals(Map.of("PUT", TxnOp.PUT, "RANGE", TxnOp.RANGE, "DELETE", TxnOp.DELETE), enumerators("TXN"));

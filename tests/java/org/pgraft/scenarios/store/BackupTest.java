@@ -14,12 +14,14 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.Load;
+import org.pgraft.harness.Output;
 import org.pgraft.harness.Session;
 import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
+import org.pgraft.harness.Tool;
 import org.pgraft.scenarios.ClusterTest;
 
-/** Backup, restore into a new cluster, and rescue after the permanent loss of a majority. */
+/** Backup, restore into a new cluster, and recovery from a lost majority without failover. */
 final class BackupTest extends ClusterTest {
     private static void restore(TestNode node, String file) throws Exception {
         try (Session session = node.connect()) {
@@ -172,17 +174,11 @@ final class BackupTest extends ClusterTest {
         String caughtUp = isolated.host().directory() + "/caught-up";
         String before = isolated.text("SELECT revision FROM pgraft_kv_backup_verify(?)", file);
         assertEquals(Long.parseLong(before) + 1, isolated.number("SELECT revision FROM pgraft_kv_backup(?)", caughtUp));
-        try (Session session = isolated.connect()) {
-            assertEquals(
-                    "55000",
-                    session.failure("SELECT pgraft_kv_rescue('" + file + ".rescue')")
-                            .getSQLState());
-        }
     }
 
     @Test
     @Tag("ci")
-    void when_a_majority_is_lost_under_load_then_acknowledged_writes_are_rescued_from_the_leader() throws Exception {
+    void when_a_majority_is_lost_under_load_then_the_leader_keeps_the_acknowledged_writes() throws Exception {
         TestCluster cluster = cluster(3);
         Load load = Load.during(cluster.nodes(), 6, writes -> {
             writes.awaitMore(200);
@@ -199,14 +195,16 @@ final class BackupTest extends ClusterTest {
         });
         TestNode leader =
                 cluster.nodes().stream().filter(TestNode::running).findFirst().orElseThrow();
-        String file = leader.host().directory() + "/rescue";
-        List<String> summary = rescue(leader, file);
-        System.out.println("rescued (term, index, keys, log_tail): " + summary);
+        long revision = leader.number("SELECT revision FROM pgraft_kv_backup(?, 'local')", leader.data() + ".last");
 
-        resetNode(leader);
-        restore(leader, file);
-        for (int i = 0; i < 2; i++) {
-            add(leader, cluster.addWaitingNode(Map.of("pgraft.cluster_id", NEW)));
+        assertTrue(recover(leader).contains(leader.name() + " is the leader"));
+        assertTrue(leader.number("SELECT pgraft_kv_revision()") > revision + 1_000_000);
+        for (TestNode lost : cluster.others(leader)) {
+            TestNode added = cluster.addWaitingNode(Map.of());
+            try (Session session = leader.connect()) {
+                session.run("SET pgraft.command_timeout = '60s'");
+                assertTrue(session.truth("SELECT pgraft_replace_node(?, " + added.sqlArguments() + ")", lost.number()));
+            }
         }
         List<TestNode> survivors = List.of(leader, cluster.node(4), cluster.node(5));
         assertTrue(load.count() >= 200, () -> load.count() + " writes were acknowledged");
@@ -215,7 +213,7 @@ final class BackupTest extends ClusterTest {
     }
 
     @Test
-    void when_the_survivor_is_a_follower_then_its_uncommitted_log_entries_are_rescued() throws Exception {
+    void when_the_survivor_is_a_follower_then_its_uncommitted_log_entries_are_kept() throws Exception {
         // The leader lease must outlast a write that starts after the leader was isolated.
         TestCluster cluster = cluster(3, Map.of("pgraft.election_timeout", "5s"));
         assumeTrue(
@@ -238,47 +236,63 @@ final class BackupTest extends ClusterTest {
         }
         destroy(leader);
         survivor.host().heal();
-        List<String> running = rescue(survivor, survivor.host().directory() + "/running");
-        assertTrue(Long.parseLong(running.get(3)) > 0, () -> "no uncommitted log entries: " + running);
-
         survivor.stop("fast");
         survivor.start();
         survivor.awaitState("WAITING");
-        String file = survivor.host().directory() + "/waiting";
-        assertEquals(running, rescue(survivor, file));
-        assertEquals(running.get(1), survivor.text("SELECT index FROM pgraft_kv_backup_verify(?)", file));
 
-        survivor.unset("pgraft.election_timeout");
-        resetNode(survivor);
-        restore(survivor, file);
+        recover(survivor);
         assertEquals("acknowledged", survivor.get("key"));
         assertEquals(
                 "never acknowledged",
                 survivor.get("open"),
                 "the survivor cannot know whether this write was acknowledged");
+    }
 
-        // The old member belongs to the old cluster. Its port is open only until the survivor has rejected it.
-        survivor.host().closePort(survivor.host().raftPort(), oldMember.host());
-        oldMember.start();
-        Await.value(
-                "the old member is refused, because it answers for another cluster",
-                () -> {
-                    try (Session session = survivor.connect()) {
-                        return session.failure("SELECT pgraft_add_node(" + oldMember.sqlArguments() + ")")
-                                .getSQLState();
-                    }
-                },
-                "55000"::equals);
-        survivor.host().heal();
-        Await.value(
-                "the old member reports that the other node belongs to another cluster",
-                () -> oldMember.text("SELECT worker_state || ': ' || message FROM pgraft_node_status()"),
-                message -> message.startsWith("ERROR") && message.contains("belongs to another cluster"));
-        assertFalse(oldMember.leads());
-        survivor.put("key", "still works");
-        assertFalse(oldMember.leads());
-        assertEquals(1, survivor.number("SELECT num_nodes FROM pgraft_get_cluster_status()"));
-        assertEquals("still works", survivor.get("key"));
+    @Test
+    void when_two_of_five_survive_then_the_later_log_continues_and_the_old_majority_follows() throws Exception {
+        TestCluster cluster = cluster(5);
+        TestNode leader = cluster.leader();
+        TestNode behind = cluster.others(leader).get(0);
+        TestNode ahead = cluster.others(leader).get(1);
+        List<TestNode> lost = List.of(
+                leader, cluster.others(leader).get(2), cluster.others(leader).get(3));
+        Output refused = Tool.through(behind).run("recover", "--yes");
+        assertTrue(refused.status() != 0 && refused.text().contains("nothing to recover"), refused::text);
+        behind.stop("fast");
+        leader.put("key", "kept");
+        TestCluster.awaitLocal(ahead, "key", "kept");
+        ahead.stop("fast");
+        leader.put("key", "only the lost members have this");
+        long revision = leader.number("SELECT pgraft_kv_revision()");
+        lost.forEach(TestNode::kill);
+        for (TestNode survivor : List.of(behind, ahead)) {
+            survivor.start();
+            survivor.awaitState("WAITING");
+        }
+
+        String output = recover(behind);
+        assertTrue(output.contains("make " + ahead.name() + " the leader"), output);
+        assertEquals("kept", behind.get("key"));
+        assertTrue(behind.number("SELECT pgraft_kv_revision()") > revision + 1_000_000);
+        assertEquals(2, ahead.number("SELECT count(*) FROM pgraft_members() WHERE is_voter"));
+
+        behind.put("after", "the recovery");
+        for (TestNode node : lost) {
+            node.start();
+        }
+        for (TestNode node : lost) {
+            TestCluster.awaitLocal(node, "after", "the recovery");
+            assertFalse(node.leads());
+            node.host()
+                    .run("sh", "-c", "ls " + node.engineData() + "/before-*/raft/*/current/log_*")
+                    .orFail("the old log is kept");
+            Await.until(node + " is healthy", () -> "healthy"
+                    .equals(ahead.text("SELECT health FROM pgraft_member_health() WHERE node_id = ?", node.number())));
+            add(ahead, node);
+        }
+        cluster.assertSameStores();
+        ahead.kill();
+        assertEquals("kept", TestCluster.leaderAmong(cluster.others(ahead)).get("key"));
     }
 
     /** Deletes the cluster data of a node and starts it with a new cluster ID, so that it waits for a cluster. */
@@ -304,13 +318,14 @@ final class BackupTest extends ClusterTest {
         node.host().run("rm", "-rf", node.engineData()).orFail("rm");
     }
 
-    /** Term, index, keys and log_tail of a rescue. */
-    private static List<String> rescue(TestNode node, String file) throws Exception {
-        try (Session session = node.connect()) {
-            session.run("SET pgraft.command_timeout = '60s'");
-            return session.rows("SELECT term, index, keys, log_tail FROM pgraft_kv_rescue(?)", file)
-                    .get(0);
-        }
+    /** The command refuses until the survivor has noticed that there is no leader. */
+    private static String recover(TestNode survivor) throws Exception {
+        return Await.value(
+                        survivor + " has no leader",
+                        () -> Tool.through(survivor).run("recover", "--yes"),
+                        output -> !output.text().contains("nothing to recover"))
+                .orFail("pgraft recover")
+                .text();
     }
 
     private static void add(TestNode on, TestNode node) throws Exception {
