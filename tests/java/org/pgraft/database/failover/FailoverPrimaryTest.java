@@ -185,6 +185,20 @@ final class FailoverPrimaryTest {
     }
 
     @Test
+    void when_a_proposed_change_can_still_be_applied_then_the_primary_first_makes_it_obsolete() {
+        final FailoverSettings settings = new FailoverSettings(
+                true, 5432, "", "", false, FailoverSettings.NO_LOSS, 3000, 5000, 100, true, "", "main", false);
+        final FailoverPrimary primary =
+                new FailoverPrimary(settings, countingBy(ALONE), new Rules(), Integer::toString, () -> 0);
+        final ServerReport own = primary(1).promised(2).end(2, 1000).build();
+        assertEquals(Optional.empty(), primary.next(STATE, own, LeaderView.NONE, Set.of(1, 2, 3)));
+
+        primary.proposed(STATE.withLossMax(50));
+        assertEquals(Optional.of(STATE.renewed()), primary.next(STATE, own, LeaderView.NONE, Set.of(1, 2, 3)));
+        assertEquals(Optional.empty(), primary.next(STATE.renewed(), own, LeaderView.NONE, Set.of(1, 2, 3)));
+    }
+
+    @Test
     void when_the_only_other_server_has_failed_then_clients_do_not_wait_for_it() {
         final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
         final FailoverSettings settings = new FailoverSettings(

@@ -3,9 +3,12 @@ package org.pgraft.database.model;
 import static org.pgraft.consensus.lease.LeaseSimulation.MS;
 
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import org.pgraft.consensus.lease.LeaseSimulation;
 import org.pgraft.consensus.lease.LeaseSimulation.Overlap;
@@ -19,6 +22,8 @@ import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.Origin;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Rules;
+import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.store.VersionedRecord;
@@ -28,16 +33,20 @@ import org.pgraft.store.VersionedRecord;
  * network and Raft. One thread runs everything, and the seed decides everything.
  *
  * <p>No server may be elected while an earlier primary has a valid lease. Only a restore or a rollback may remove
- * acknowledged commits. When the faults end, all orders must end, and all servers must stream and count.
+ * acknowledged commits, and some server must keep those in its files. When the faults end, all orders must end, and all
+ * servers must stream and count.
  */
-final class FailoverSimulation extends SimulatedCluster {
+final class FailoverSimulation {
     private static final long FIRST_EPOCH = 2;
     private static final int PRIORITY = 100;
     private static final int STANDBY_TIMEOUT_MILLIS = 3000;
     private static final int EVENTS_SHOWN = 40;
 
     final LeaseSimulation world;
+    final Rules rules;
+    final Random random;
     final LeaseBug bug;
+    final Map<Integer, SimulatedServer> servers = new HashMap<>();
     final VersionedRecord initial;
     final SimulatedTasks tasks;
 
@@ -47,11 +56,21 @@ final class FailoverSimulation extends SimulatedCluster {
     /** What has happened, with the times. */
     final List<String> history = new ArrayList<>();
 
+    /** The latest state that is committed. */
+    FailoverState state;
+
+    List<Long> acknowledged;
+
     /** Runs when a primary begins to shut down as planned. */
     Runnable beforeShutdown = () -> {};
 
     private final List<SimulatedDisk> disks = new ArrayList<>();
     private final List<SimulatedMachine> machines = new ArrayList<>();
+
+    /** What was acknowledged before each restore or rollback. */
+    private final List<List<Long>> discarded = new ArrayList<>();
+
+    private List<Long> beforeUpgrade = List.of();
 
     /** The members that seem to refuse connections, although their engines run. */
     private final Set<Integer> firewalled = new HashSet<>();
@@ -62,19 +81,31 @@ final class FailoverSimulation extends SimulatedCluster {
      */
     private int fenceWaitMillis = Integer.MIN_VALUE;
 
-    /** Starts with a cluster that works. Node 1 is its primary. */
     FailoverSimulation(LeaseSimulation world, Rules rules, LeaseBug bug) {
-        super(rules, world.random());
+        this(world, rules, bug, PRIORITY);
+    }
+
+    /** Starts with a cluster that works. Node 1 is its primary, and the last node has the given priority. */
+    FailoverSimulation(LeaseSimulation world, Rules rules, LeaseBug bug, int lastPriority) {
         this.world = world;
+        this.rules = rules;
         this.bug = bug;
-        world.members().forEach(member -> servers.put(member.id(), new SimulatedServer(member.id(), PRIORITY)));
+        random = world.random();
+        final Set<Integer> counting = new HashSet<>();
+        for (int node = 1; node <= world.members().size(); node++) {
+            final int priority = node == world.members().size() ? lastPriority : PRIORITY;
+            servers.put(node, new SimulatedServer(node, priority));
+            if (priority > 0) {
+                counting.add(node);
+            }
+        }
         final SimulatedServer first = servers.get(1);
         state = new FailoverState(
                 1,
                 FIRST_EPOCH,
                 Optional.empty(),
                 first.report().member().address(),
-                Set.of(new CommitQuorum(servers.keySet(), servers.size() / 2)),
+                Set.of(new CommitQuorum(counting, counting.size() / 2)),
                 List.of(new Promotion(FIRST_EPOCH, first.node, first.end(), 0, Promotion.Reason.CREATED, 0, 0)),
                 first.systemId,
                 0,
@@ -88,8 +119,8 @@ final class FailoverSimulation extends SimulatedCluster {
         first.endPromotion();
         acknowledged = List.copyOf(first.wal);
         for (SimulatedServer server : servers.values()) {
-            if (server != first) {
-                server.follow(first, first.wal.size());
+            if (server != first && server.priority != FailoverSettings.WITNESS) {
+                server.follow(first);
             }
             disks.add(new SimulatedDisk(server));
         }
@@ -118,6 +149,9 @@ final class FailoverSimulation extends SimulatedCluster {
         operator.finishing = true;
         firewalled.clear();
         require(world.recover(this::isHealthy), "no recovery");
+        for (List<Long> commits : discarded) {
+            require(disks.stream().anyMatch(disk -> disk.has(commits)), "the last copy of a commit was deleted");
+        }
         return history;
     }
 
@@ -186,7 +220,7 @@ final class FailoverSimulation extends SimulatedCluster {
                 FailoverSettings.NO_LOSS,
                 STANDBY_TIMEOUT_MILLIS,
                 fenceWaitMillis,
-                PRIORITY,
+                servers.get(node).priority,
                 true,
                 "",
                 "main",
@@ -201,6 +235,15 @@ final class FailoverSimulation extends SimulatedCluster {
 
     int anyNode() {
         return 1 + random.nextInt(servers.size());
+    }
+
+    Optional<SimulatedServer> source(SimulatedServer standby) {
+        return standby.follows == 0
+                ? Optional.empty()
+                : servers.values().stream()
+                        .filter(server ->
+                                server.role == Role.PRIMARY && server.end().epoch() == standby.follows)
+                        .findFirst();
     }
 
     boolean refusesConnections(int node) {
@@ -218,11 +261,11 @@ final class FailoverSimulation extends SimulatedCluster {
 
     /* ---------- guarantees ---------- */
 
-    @Override
     void require(boolean holds, String guarantee) {
         if (!holds) {
             final List<String> last = history.subList(Math.max(0, history.size() - EVENTS_SHOWN), history.size());
-            super.require(false, guarantee + ", " + world + "\n" + String.join("\n", last));
+            throw new Violation(guarantee + ", " + world + "\n" + String.join("\n", last) + "\nacknowledged "
+                    + acknowledged + "\n" + state + "\n" + servers.values());
         }
     }
 
@@ -231,18 +274,14 @@ final class FailoverSimulation extends SimulatedCluster {
         if (change.version() <= state.version()) {
             return;
         }
-        final long lastCutover = state.origin().cutover();
+        final FailoverState before = state;
         try {
             state = FailoverState.decode(change.state());
         } catch (PgraftException e) {
             throw new AssertionError(e);
         }
-        if (state.origin().cutover() != lastCutover) {
-            final List<Long> wal = tasks.made.get(state.origin().cutover()).wal();
-            require(
-                    discardsCommits() || SimulatedServer.startsWith(wal, SimulatedServer.converted(acknowledged)),
-                    "commits lost by an upgrade");
-            acknowledged = wal;
+        if (state.origin().cutover() != before.origin().cutover()) {
+            cutOver(before, tasks.made.get(state.origin().cutover()).wal());
         }
         final Cutover cutover = state.orders().cutover();
         require(
@@ -253,15 +292,58 @@ final class FailoverSimulation extends SimulatedCluster {
         checkLeases();
     }
 
-    private boolean discardsCommits() {
-        return state.origin().kind() != Cutover.Kind.UPGRADE;
+    private void cutOver(FailoverState before, List<Long> wal) {
+        final Cutover.Kind kind = state.origin().kind();
+        if (kind == Cutover.Kind.UPGRADE) {
+            beforeUpgrade = acknowledged;
+            require(
+                    SimulatedServer.startsWith(wal, SimulatedServer.converted(acknowledged)),
+                    "commits lost by an upgrade");
+        } else if (!before.awaitsNewData() || before.origin().kind() != Cutover.Kind.RESTORE) {
+            // Restored data that never had a primary is still in the backup.
+            discarded.add(acknowledged);
+            require(
+                    kind == Cutover.Kind.RESTORE || SimulatedServer.startsWith(wal, beforeUpgrade),
+                    "a rollback has lost commits from before the upgrade");
+        }
+        require(
+                rules.mayGrant(state.quorums(), state.orders().cutover().roles().first()),
+                "the servers with the new data cannot elect a primary");
+        acknowledged = wal;
     }
 
+    void endPromotion(SimulatedServer server) {
+        final long epoch = server.promoting;
+        server.endPromotion();
+        require(state.epoch() != epoch || server.startsWith(acknowledged), "commits lost by a promotion");
+    }
+
+    /** Acknowledges the commits that enough standbys have confirmed. */
     void acknowledge(SimulatedServer primary) {
-        final boolean discarded =
-                discardsCommits() && primary.end().epoch() < state.origin().epoch();
-        if (!discarded && !primary.wal.equals(acknowledged)) {
-            acknowledgeConfirmed(primary, 0);
+        final boolean replaced = state.origin().kind() != Cutover.Kind.UPGRADE
+                && primary.end().epoch() < state.origin().epoch();
+        if (replaced || primary.wal.equals(acknowledged)) {
+            return;
+        }
+        // Tables come and go. Files without them are replaced with fewer checks.
+        primary.userData = primary.wal.size() % 2 == 0 ? UserData.PRESENT : UserData.NONE;
+        require(primary.startsWith(acknowledged), "commits lost");
+        final CommitQuorum quorum = primary.counting.quorum();
+        final List<Long> confirmed = quorum.servers().stream()
+                .filter(node -> node != primary.node)
+                .map(node -> primary.confirmed.getOrDefault(node, 0L))
+                .sorted()
+                .toList();
+        final long position =
+                quorum.copies() == 0 ? primary.wal.size() : confirmed.get(confirmed.size() - quorum.copies());
+        final List<Long> commits = List.copyOf(primary.wal.subList(0, (int) Math.min(position, primary.wal.size())));
+        if (commits.size() > acknowledged.size()) {
+            require(
+                    state.electing().isPresent()
+                            || primary.end().epoch() == state.epoch()
+                            || state.contains(SimulatedServer.end(commits)),
+                    "an old primary has acknowledged a commit that the new one does not have");
+            acknowledged = commits;
         }
     }
 
@@ -282,16 +364,19 @@ final class FailoverSimulation extends SimulatedCluster {
 
     private boolean isHealthy() {
         final Orders orders = state.orders();
-        final SimulatedServer primary = servers.get(state.primary());
         return serves()
                 && orders.cutover().phase().compareTo(Phase.DONE) >= 0
                 && !orders.restart().isActive()
                 && orders.successor() == 0
                 && orders.copies().isEmpty()
-                && disks.stream()
-                        .allMatch(disk -> state.isSynchronous(disk.server.node)
-                                && (disk.server == primary || disk.server.receiving)
-                                && disk.release == machine(primary.node).release()
-                                && disk.server.startsWith(acknowledged));
+                && disks.stream().allMatch(this::isHealthy);
+    }
+
+    private boolean isHealthy(SimulatedDisk disk) {
+        final SimulatedServer server = disk.server;
+        final boolean hasData = (server.node == state.primary() || server.receiving) && server.startsWith(acknowledged);
+        return disk.release == machine(state.primary()).release()
+                && state.isSynchronous(server.node) == (server.priority > 0)
+                && (hasData || server.priority == FailoverSettings.WITNESS);
     }
 }

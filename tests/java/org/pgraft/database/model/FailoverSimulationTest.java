@@ -20,6 +20,7 @@ import org.pgraft.consensus.lease.LeaseSimulation;
 import org.pgraft.consensus.lease.LeaseSimulation.Faults;
 import org.pgraft.consensus.lease.LeaseSimulation.Overlap;
 import org.pgraft.database.rules.Rules;
+import org.pgraft.node.settings.FailoverSettings;
 
 /** Runs the failover service on simulated time, network and servers. */
 @Tag("simulation")
@@ -84,6 +85,15 @@ final class FailoverSimulationTest {
         assertEquals(List.of(), unseen);
     }
 
+    @ParameterizedTest
+    @ValueSource(ints = {0, FailoverSettings.WITNESS})
+    void when_a_member_cannot_become_the_primary_then_no_commit_is_lost_and_the_cluster_recovers(int priority) {
+        for (int seed = 0; seed < 6; seed++) {
+            final LeaseSimulation world = new LeaseSimulation(seed, 3 + seed % 2, Faults.RARE);
+            new FailoverSimulation(world, new Rules(), LeaseBug.NONE, priority).runWithOperator();
+        }
+    }
+
     @Test
     void when_a_run_is_repeated_with_its_seed_then_the_same_happens_at_the_same_times() {
         final List<String> history = runWithOperator(100, 3, new Rules());
@@ -109,19 +119,29 @@ final class FailoverSimulationTest {
                         > 0));
     }
 
-    /** Other rules need thousands of runs. {@link SimulationTest} and {@link CutoverSimulationTest} break those. */
+    /** Other rules need thousands of runs. {@link FailoverModelTest} breaks those, or a unit test checks them. */
     @ParameterizedTest
-    @ValueSource(
-            strings = {
-                "a diverged standby connects and is counted",
-                "a primary is elected while its data is converted",
-                "a cutover is canceled after its commit"
-            })
-    void when_a_rule_is_broken_then_the_simulation_detects_it(String broken) {
+    @CsvSource({
+        "a diverged standby connects and is counted, 3",
+        "a primary is elected while its data is converted, 3",
+        "a cutover is canceled after its commit, 3",
+        "a standby links its tables without the last WAL, 5"
+    })
+    void when_a_rule_is_broken_then_the_simulation_detects_it(String broken, int size) {
         final Rules rules =
                 Mutations.ofCutovers().getOrDefault(broken, Mutations.all().get(broken));
         assertNotNull(rules);
-        assertDetected(Violation.class, seed -> runWithOperator(seed, 3, rules));
+        assertDetected(Violation.class, seed -> runWithOperator(seed, size, rules));
+    }
+
+    @Test
+    void when_one_report_too_few_is_enough_then_the_simulation_detects_it() {
+        final Rules rules = Mutations.all().get("one report too few is enough");
+        assertNotNull(rules);
+        assertDetected(
+                Violation.class,
+                seed -> new FailoverSimulation(new LeaseSimulation(seed, 3, Faults.FEW_DELAYS), rules, LeaseBug.NONE)
+                        .run());
     }
 
     /** It needs no cluster, but runs with the long scenarios. */

@@ -168,16 +168,6 @@ final class Mutations {
     }
 
     /** Needs a standby whose replay hangs. */
-    static Rules countsWithoutReplay() {
-        return new Rules() {
-            @Override
-            public boolean mayCountWithoutReplay(WalEnd winner, WalEnd received) {
-                return true;
-            }
-        };
-    }
-
-    /** Needs such a standby, too. */
     static Rules stopsWithoutNewRecord() {
         return new Rules() {
             @Override
@@ -187,7 +177,7 @@ final class Mutations {
         };
     }
 
-    /** The rules of upgrades and restores, which only {@link CutoverSimulation} uses. */
+    /** The rules of upgrades and restores, which the model does not use. */
     static Map<String, Rules> ofCutovers() {
         return Map.of(
                 "a primary is elected while its data is converted",
@@ -209,13 +199,6 @@ final class Mutations {
                     @Override
                     public boolean mayLink(WalEnd end, WalEnd from) {
                         return end.epoch() == from.epoch();
-                    }
-                },
-                "an upgrade is committed although other standbys count",
-                new Rules() {
-                    @Override
-                    public boolean mayCommit(Collection<CommitQuorum> recorded, Set<Integer> linked) {
-                        return true;
                     }
                 });
     }

@@ -55,7 +55,6 @@ final class SimulatedDisk {
 
     Result result;
     int failedLinks;
-    private Data backup;
 
     SimulatedDisk(SimulatedServer server) {
         this.server = server;
@@ -84,11 +83,10 @@ final class SimulatedDisk {
         server.systemId = data.systemId();
         server.wal.clear();
         server.wal.addAll(data.wal());
-        server.copied = 0;
         release = data.release();
     }
 
-    void keep(Optional<WalEnd> end) {
+    private void keep(Optional<WalEnd> end) {
         end.ifPresent(known -> old.add(new Old(List.copyOf(server.wal), known)));
     }
 
@@ -97,18 +95,6 @@ final class SimulatedDisk {
         folders.clear();
         catalogs.retainAll(Set.of(catalog));
         plan = null;
-    }
-
-    /** The first call takes a backup of the files, and the next one returns to it. */
-    void backUpOrGoBack(FailoverState state) {
-        if (backup == null) {
-            backup = data();
-        } else {
-            clean(0);
-            server.restore(1, state);
-            use(backup);
-            backup = null;
-        }
     }
 
     /** Whether the server or its replaced files have these commits, in the format of any release. */

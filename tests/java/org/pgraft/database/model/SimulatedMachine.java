@@ -25,6 +25,7 @@ import org.pgraft.database.prewarm.BufferPool;
 import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
+import org.pgraft.database.rules.ReplacedFiles;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.shared.postgres.WalEnd;
@@ -82,6 +83,12 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
 
     void tick() {
         if (!disk.server.off) {
+            // A simulated copy can be older than the files that it replaces, but does not count until it streams.
+            cluster.require(
+                    !cluster.state.isSynchronous(member.id())
+                            || !flushed.check(disk.server.report(), cluster.state, cluster.rules)
+                                    .outdated(),
+                    "a server counts as outdated, although its files did not go back in time");
             postgres.tick();
         }
     }
@@ -160,6 +167,7 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
     @Override
     public void following(FailoverState current) {
         cancel();
+        disk.old.removeIf(old -> ReplacedFiles.mayDelete(current, old.end()));
     }
 
     @Override

@@ -8,7 +8,6 @@ import org.pgraft.database.condition.Activity;
 import org.pgraft.database.condition.Replay;
 import org.pgraft.database.condition.Replay.Stall;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.PrimaryQuorum;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Candidacy;
@@ -23,8 +22,7 @@ import org.pgraft.shared.postgres.WalEnd;
 
 /**
  * A PostgreSQL server of the simulation. Its WAL is a list of the epochs in which the records were written. Records
- * from before the first primary contain an id too, because servers can have written different ones on the same
- * timeline.
+ * that an upgrade has converted contain their former epoch, too.
  */
 final class SimulatedServer {
     private static final long CREATED_BY_INITDB = 1;
@@ -48,14 +46,10 @@ final class SimulatedServer {
     long promised;
     long follows;
     long ended;
-    int copied;
     int firstRecord;
     boolean off;
     boolean admitted;
     boolean receiving;
-
-    /** Whether the primary shuts down. Its engine has ended, and it only sends the rest of its WAL. */
-    boolean closing;
 
     /** Changes the files while the server is stopped. */
     Runnable offline = () -> {};
@@ -71,17 +65,8 @@ final class SimulatedServer {
 
     PrimaryQuorum.Counting counting = PrimaryQuorum.Counting.NONE;
 
-    /** The version that the last change proposed by this primary creates. */
-    long proposed;
-
-    /** Whether the node has read the replicated state since the start. */
-    boolean informed;
-
     /** The replicated state as this node has applied it. */
     FailoverState seen = FailoverState.INITIAL;
-
-    /** The content of its pgraft directory at the last restore. */
-    FlushedWal flushed = FlushedWal.NONE;
 
     SimulatedServer(int node, int priority) {
         this.node = node;
@@ -91,25 +76,11 @@ final class SimulatedServer {
         wal.add(CREATED_BY_INITDB);
     }
 
-    /** Before the cluster was created, the server was a primary and has written a record. */
-    void write(long id) {
-        wal.add(id << EPOCH_BITS | CREATED_BY_INITDB);
-        ownWal = id;
-    }
-
-    /** Before the cluster was created, the server became a copy of another one that was stopped. */
-    void clone(SimulatedServer source) {
+    /** The server becomes a standby that has received all WAL of the primary. */
+    void follow(SimulatedServer primary) {
         wal.clear();
-        wal.addAll(source.wal);
-        systemId = source.systemId;
-        ownWal = source.ownWal;
-        userData = source.userData;
-    }
-
-    /** Before the cluster was created, the server was a standby that has received a part of the primary's WAL. */
-    void follow(SimulatedServer primary, int records) {
-        clone(primary);
-        wal.subList(records, wal.size()).clear();
+        wal.addAll(primary.wal);
+        systemId = primary.systemId;
         ownWal = 0;
     }
 
@@ -128,13 +99,9 @@ final class SimulatedServer {
                 .toList();
     }
 
-    boolean consistent() {
-        return role != Role.FAILED && wal.size() >= copied;
-    }
-
     /** Replay stops, if the server streams the timeline on which its WAL ends. */
     void hang() {
-        if (role == Role.STANDBY && hangsAt == null && consistent() && follows == end().epoch()) {
+        if (role == Role.STANDBY && hangsAt == null && follows == end().epoch()) {
             hangsAt = end();
         }
     }
@@ -144,10 +111,6 @@ final class SimulatedServer {
     }
 
     ServerReport report() {
-        return report(hangsAt != null ? hangsAt : end());
-    }
-
-    ServerReport report(WalEnd end) {
         final Map<Integer, Standby> standbys = new HashMap<>();
         confirmed.forEach((standby, position) ->
                 standbys.put(standby, new Standby(position, heardNanos.getOrDefault(standby, 0L))));
@@ -158,10 +121,10 @@ final class SimulatedServer {
                 new Candidacy(
                         promised,
                         role == Role.STANDBY && (follows == promised || (follows == 0 && hangsAt == null)),
-                        consistent(),
+                        true,
                         promoting,
                         hangsAt == null ? Replay.NONE : new Replay(end(), stall())),
-                end,
+                hangsAt != null ? hangsAt : end(),
                 new Upstream(receiving, ended),
                 new Serving(firstRecord, 0, 0, admitted, standbys),
                 Activity.STARTING.condition(),
@@ -169,10 +132,7 @@ final class SimulatedServer {
                 "");
     }
 
-    /**
-     * Every start is a start as a standby, which has forgotten its promise. It must read the replicated state before it
-     * acts.
-     */
+    /** Every start is a start as a standby, which has forgotten its promise. */
     void restart() {
         if (role == Role.PRIMARY) {
             ownWal = end().hashCode();
@@ -181,31 +141,13 @@ final class SimulatedServer {
         hangsAt = null;
         promoting = 0;
         promised = 0;
-        informed = false;
         follows = 0;
         ended = 0;
         confirmed.clear();
         counting = PrimaryQuorum.Counting.NONE;
-        proposed = 0;
         admitted = false;
         receiving = false;
-        closing = false;
         offline.run();
-    }
-
-    /** The data directory goes back in time, but the pgraft directory does not. */
-    void restore(int records, FailoverState state) {
-        flushed = flushed.with(report(), state);
-        restart();
-        wal.subList(records, wal.size()).clear();
-        ownWal = 0;
-        begun = 0;
-    }
-
-    /** The node applies the replicated state. */
-    void read(FailoverState state) {
-        seen = state;
-        informed = true;
     }
 
     void beginPromotion() {
@@ -226,19 +168,10 @@ final class SimulatedServer {
         firstRecord = wal.size();
     }
 
-    /** A copy of the first records of the source. It is consistent when it has all of them. */
-    void copy(SimulatedServer source, int records) {
-        final List<Long> kept = List.copyOf(source.wal.subList(0, records));
-        wal.clear();
-        wal.addAll(kept);
-        if (wal.isEmpty()) {
-            wal.add(source.wal.get(0));
-        }
-        copied = source.wal.size();
-        systemId = source.systemId;
-        userData = source.userData;
+    /** Restarts with a copy of the source. */
+    void copy(SimulatedServer source) {
         restart();
-        ownWal = 0;
+        follow(source);
     }
 
     boolean startsWith(List<Long> prefix) {
@@ -249,18 +182,8 @@ final class SimulatedServer {
         return wal.size() >= prefix.size() && wal.subList(0, prefix.size()).equals(prefix);
     }
 
-    int commonRecords(SimulatedServer other) {
-        int records = 0;
-        while (records < Math.min(wal.size(), other.wal.size())
-                && wal.get(records).equals(other.wal.get(records))) {
-            records++;
-        }
-        return records;
-    }
-
     @Override
     public String toString() {
-        return "n" + node + " " + role + " " + wal + " promised " + promised + " follows " + follows + " copied "
-                + copied + " " + counting;
+        return "n" + node + " " + role + " " + wal + " promised " + promised + " follows " + follows + " " + counting;
     }
 }

@@ -24,10 +24,10 @@ final class SimulatedTasks {
     /** The new data of each cutover. */
     final Map<Long, Data> made = new HashMap<>();
 
-    private final SimulatedCluster simulation;
+    private final FailoverSimulation simulation;
     private final Collection<SimulatedDisk> disks;
 
-    SimulatedTasks(SimulatedCluster simulation, Collection<SimulatedDisk> disks) {
+    SimulatedTasks(FailoverSimulation simulation, Collection<SimulatedDisk> disks) {
         this.simulation = simulation;
         this.disks = disks;
     }

@@ -96,7 +96,7 @@ final class SiteSimulation {
         for (SiteMachine machine : machines.values()) {
             machine.generation = generation;
             if (machine.node() != 1) {
-                machine.server.follow(first, first.wal.size());
+                machine.server.follow(first);
             }
         }
     }
@@ -462,7 +462,7 @@ final class SiteSimulation {
     private void act(SiteMachine machine) {
         final Generation generation = machine.generation;
         final SimulatedServer server = machine.server;
-        server.read(generation.state);
+        server.seen = generation.state;
         machine.current = true;
         machine.learnRemovals();
         final SiteMachine primary = machines.get(generation.state.primary());
@@ -553,7 +553,7 @@ final class SiteSimulation {
                     !state.orders().recovery().isPending(machine.node()) || kept.equals(Optional.of(WalEnd.EMPTY)),
                     "the files of an old generation can be deleted");
             kept.ifPresent(end -> machine.replaced.add(new SiteMachine.Replaced(old, end)));
-            machine.server.copy(source.server, source.server.wal.size());
+            machine.server.copy(source.server);
             machine.restart();
             machine.copied = true;
         }

@@ -196,6 +196,37 @@ final class PrimaryDecisionTest extends PrimaryDecisionFixture {
     }
 
     @Test
+    void when_two_quorums_are_recorded_then_the_election_needs_reports_for_both() {
+        reports.remove(1);
+        primaryExpired = true;
+        decide();
+        promise();
+        state = state.withQuorums(Set.of(new CommitQuorum(ALL, 1), new CommitQuorum(Set.of(1), 0)));
+        decide();
+        assertEquals(0, state.primary());
+
+        report(1, Role.STANDBY, new WalEnd(2, 600), Upstream.NONE);
+        decide();
+        assertEquals(1, state.primary());
+    }
+
+    @Test
+    void when_a_standby_has_less_wal_than_it_had_flushed_then_its_report_does_not_count() {
+        reports.remove(1);
+        primaryExpired = true;
+        decide();
+        promise();
+        final FlushedWal known = FlushedWal.NONE.with(3, new WalEnd(2, 600));
+        reports.replaceAll((node, server) -> decision.check(server, state, known));
+        decide();
+        assertEquals(0, state.primary());
+
+        promise();
+        decide();
+        assertEquals(2, state.primary(), "without this knowledge");
+    }
+
+    @Test
     void when_a_switchover_is_requested_then_its_target_is_elected_when_it_has_the_complete_wal() {
         state = state.withOrders(state.orders().withSuccessor(3, false));
         reports.remove(1);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongFunction;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.rules.PrimaryQuorum.Counting;
 import org.pgraft.database.rules.PrimaryQuorum.Step;
@@ -16,7 +17,7 @@ import org.pgraft.database.rules.ServerReport.Standby;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
-/** When node 1, the primary of epoch 3, admits clients. No standby counts. */
+/** When node 1, the primary of epoch 3, admits clients and changes its quorum. */
 final class PrimaryQuorumTest {
     private static final CommitQuorum ALONE = new CommitQuorum(Set.of(1), 0);
 
@@ -25,12 +26,21 @@ final class PrimaryQuorumTest {
     }
 
     private static Step next(Reason reason, int copiesMin, CommitQuorum quorum, Map<Integer, Standby> standbys) {
+        return next(reason, copiesMin, Set.of(quorum), new Counting(quorum, 500), standbys);
+    }
+
+    private static Step next(
+            Reason reason,
+            int copiesMin,
+            Set<CommitQuorum> recorded,
+            Counting counting,
+            Map<Integer, Standby> standbys) {
         final FailoverState state = new FailoverState(
                 5,
                 3,
                 Optional.empty(),
                 "10.0.0.1:5432",
-                Set.of(quorum),
+                recorded,
                 List.of(new Promotion(3, 1, new WalEnd(2, 500), 0, reason, 0, 0)),
                 7,
                 0,
@@ -44,8 +54,7 @@ final class PrimaryQuorumTest {
                 .end(3, 700)
                 .serving(new Serving(600, 0, 0, false, standbys))
                 .build();
-        return new PrimaryQuorum(new Rules())
-                .next(state, primary, new Counting(quorum, 500), standbys.keySet(), copiesMin);
+        return new PrimaryQuorum(new Rules()).next(state, primary, counting, standbys.keySet(), copiesMin);
     }
 
     @Test
@@ -65,6 +74,18 @@ final class PrimaryQuorumTest {
         assertEquals(
                 Set.of(four, three, new CommitQuorum(Set.of(1, 2, 3, 4), 1)),
                 step.change().orElseThrow().quorums());
+    }
+
+    @Test
+    void when_the_new_quorum_has_all_wal_from_before_the_change_then_the_old_one_is_removed() {
+        final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
+        final LongFunction<Optional<Set<CommitQuorum>>> recorded = flushed -> next(
+                        Reason.LOST, 0, Set.of(ALONE, both), new Counting(both, 650), Map.of(2, new Standby(flushed, 0)))
+                .change()
+                .map(FailoverState::quorums);
+
+        assertEquals(Optional.empty(), recorded.apply(649));
+        assertEquals(Optional.of(Set.of(both)), recorded.apply(650));
     }
 
     @Test
