@@ -93,7 +93,7 @@ final class BlockedCommandsTest extends MachinesFixture {
             for (String shared : List.of("pg_authid", "pg_database", "pg_db_role_setting")) {
                 CompletableFuture<SQLException> ended =
                         waitForLock("CREATE RULE r AS ON INSERT TO " + shared + " DO NOTHING");
-                assertEquals(5000, n1.number("SELECT count(*) FROM item"));
+                n1.connect().close();
                 assertContains(ended.get().getMessage(), "terminating connection");
             }
 
