@@ -63,12 +63,7 @@ public final class Certificates {
 
     private Certificates() {}
 
-    /** Creates a root authority with a unique name. */
-    public static CertifiedKey root() throws IOException {
-        return root(randomSeed());
-    }
-
-    /** As above. The same seed of 32 bytes gives the same key and the same name. */
+    /** Creates a root authority with a unique name. The same seed of 32 bytes gives the same key and the same name. */
     static CertifiedKey root(byte[] seed) throws IOException {
         try {
             final KeyPair key = keyOf(seed);
@@ -79,12 +74,7 @@ public final class Certificates {
         }
     }
 
-    /** Creates an authority with a unique name, which a root has signed. */
-    public static CertifiedKey authority(CertifiedKey root) throws IOException {
-        return authority(root, randomSeed());
-    }
-
-    /** As above. The same seed of 32 bytes gives the same key and the same name. */
+    /** The same for an authority that a root signs. */
     static CertifiedKey authority(CertifiedKey root, byte[] seed) throws IOException {
         try {
             final KeyPair key = keyOf(seed);
@@ -109,7 +99,7 @@ public final class Certificates {
                         new GeneralName(IPAddress.isValid(host) ? GeneralName.iPAddress : GeneralName.dNSName, host))
                 .toArray(GeneralName[]::new);
         try {
-            final KeyPair key = keyOf(randomSeed());
+            final KeyPair key = keyOf(HexFormat.of().parseHex(Generation.random(32)));
             return sign(
                     below(authority, name(name), key, Instant.now().plus(validity))
                             .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(names))
@@ -147,12 +137,6 @@ public final class Certificates {
     private static X500Name uniqueName(String kind, KeyPair key) {
         final int digits = ((ECPublicKey) key.getPublic()).getW().getAffineX().intValue();
         return name(kind + " " + HexFormat.of().toHexDigits(digits));
-    }
-
-    private static byte[] randomSeed() {
-        final byte[] seed = new byte[32];
-        RANDOM.nextBytes(seed);
-        return seed;
     }
 
     /** The private key is the seed, as a number from 1 to the order of the curve minus 1. */

@@ -35,7 +35,7 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
 
     /** Creates random credentials. Needs Bouncy Castle. */
     public static Generation create() throws IOException {
-        return create(Certificates.root(), random(16));
+        return derive(random(32));
     }
 
     /**
@@ -43,13 +43,17 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
      * names and keys, so the results accept each other. Needs Bouncy Castle.
      */
     public static Generation derive(String secret) throws IOException {
-        final CertifiedKey root = Certificates.root(part(secret, "root"));
+        final String statusToken = HexFormat.of().formatHex(part(secret, "status token"), 0, 16);
+        return derive(secret, Certificates.root(part(secret, "root")), statusToken);
+    }
+
+    private static Generation derive(String secret, CertifiedKey root, String statusToken) throws IOException {
         return new Generation(
                 root,
                 Certificates.authority(root, part(secret, "authority")),
                 "pgraft_member_" + HexFormat.of().formatHex(part(secret, "role"), 0, 4),
                 HexFormat.of().formatHex(part(secret, "password"), 0, 24),
-                HexFormat.of().formatHex(part(secret, "status token"), 0, 16));
+                statusToken);
     }
 
     private static byte[] part(String secret, String purpose) {
@@ -68,12 +72,7 @@ public record Generation(CertifiedKey root, CertifiedKey authority, String role,
 
     /** Creates new credentials for the members, and keeps those of the clients. Needs Bouncy Castle. */
     public Generation renew() throws IOException {
-        return create(root, statusToken);
-    }
-
-    private static Generation create(CertifiedKey root, String statusToken) throws IOException {
-        return new Generation(
-                root, Certificates.authority(root), "pgraft_member_" + random(4), random(24), statusToken);
+        return derive(random(32), root, statusToken);
     }
 
     /** Random bytes for secrets, as hexadecimal digits. */

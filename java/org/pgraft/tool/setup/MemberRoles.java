@@ -59,8 +59,8 @@ record MemberRoles(Session session) {
         final Token token =
                 new Token(role.substring(Token.ROLE_PREFIX.length()), Generation.random(16), now().plus(validity));
         session.command("ALTER ROLE %I RENAME TO %I", draft, role);
-        session.command(
-                "ALTER ROLE %I PASSWORD %L VALID UNTIL %L", role, session.scramSecret(token.secret()), token.expiry());
+        final String secret = Generation.scramSecret(role, token.secret());
+        session.command("ALTER ROLE %I PASSWORD %L VALID UNTIL %L", role, secret, token.expiry());
         session.rows("COMMIT");
         return token;
     }

@@ -78,10 +78,6 @@ final class Libpq {
 
     static native Pointer PQgetvalue(Pointer result, int row, int column);
 
-    static native Pointer PQencryptPasswordConn(Pointer connection, byte[] password, String role, String algorithm);
-
-    static native void PQfreemem(Pointer memory);
-
     static native void PQclear(Pointer result);
 
     static native void PQfinish(Pointer connection);

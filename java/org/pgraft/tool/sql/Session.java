@@ -313,17 +313,6 @@ public final class Session implements AutoCloseable {
         }
     }
 
-    /** The SCRAM secret for {@code PASSWORD} in a command, so that the server never receives the password. */
-    public String scramSecret(String password) {
-        final Pointer secret = Libpq.PQencryptPasswordConn(connection, CStrings.bytes(password), "", "scram-sha-256");
-        if (secret == null) {
-            throw ToolException.failed(lastError(), null);
-        }
-        final String text = CStrings.read(secret);
-        Libpq.PQfreemem(secret);
-        return text;
-    }
-
     private Pointer next(long deadline) {
         try (Memory descriptor = new Memory(2 * Integer.BYTES)) {
             descriptor.setInt(0, Libpq.PQsocket(connection));

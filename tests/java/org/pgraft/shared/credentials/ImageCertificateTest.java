@@ -20,7 +20,7 @@ final class ImageCertificateTest {
 
     @Test
     void when_a_file_is_a_link_or_a_copy_then_it_is_recognized() throws IOException {
-        CertifiedKey shared = Certificates.root();
+        CertifiedKey shared = Generation.create().root();
         ImageCertificate image = new ImageCertificate(write("snakeoil.pem", shared.certificate()));
 
         assertTrue(image.isIn(image.original()));
@@ -30,7 +30,7 @@ final class ImageCertificateTest {
 
     @Test
     void when_the_operator_has_installed_a_certificate_then_it_stays_even_under_the_old_name() throws IOException {
-        CertifiedKey selfSigned = Certificates.root();
+        CertifiedKey selfSigned = Generation.create().root();
         CertifiedKey issued = Certificates.member(selfSigned, "db1", List.of("db1"), VALIDITY);
         ImageCertificate image = new ImageCertificate(write("snakeoil.pem", issued.certificate()));
 
