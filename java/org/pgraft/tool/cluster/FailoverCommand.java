@@ -7,6 +7,7 @@ import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -41,11 +42,6 @@ public final class FailoverCommand implements Action {
             names = "--force",
             description = "With --accept-data-loss: continue although another member or the WAL archive has more WAL.")
     private boolean force;
-
-    /** Sends the order once, and returns the name of the server. */
-    private interface Order {
-        String send() throws IOException, InterruptedException;
-    }
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
@@ -93,11 +89,11 @@ public final class FailoverCommand implements Action {
     }
 
     /** The order is not accepted until all copies are known. One with an unknown outcome is not repeated. */
-    private String repeat(Order order) throws IOException, InterruptedException {
+    private String repeat(Wait.Attempt<String, IOException> order) throws IOException, InterruptedException {
         final long deadline = System.nanoTime() + limit.or(ARCHIVE_LIMIT).toNanos();
         while (true) {
             try {
-                return order.send();
+                return order.get();
             } catch (ToolException e) {
                 if (e.status() != ExitStatus.NOT_ACCEPTED || System.nanoTime() - deadline > 0) {
                     throw e;

@@ -5,7 +5,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.pgraft.tool.cli.ToolException;
@@ -20,36 +19,33 @@ final class Connection implements AutoCloseable {
     private static final Duration START_LIMIT = Duration.ofSeconds(20);
     private static final Duration SILENCE_LIMIT = Duration.ofMinutes(2);
 
-    private final List<Supplier<Session>> servers = new ArrayList<>();
+    private final List<Supplier<Session>> servers;
     private Session session;
 
     Connection(Target target) throws IOException, InterruptedException {
-        final long deadline = System.nanoTime() + START_LIMIT.toNanos();
-        while (servers.isEmpty()) {
-            try (Session first = target.connect()) {
-                if (!first.text("SHOW pgraft.failover").equals("on")) {
-                    throw ToolException.failed(
-                            "failover is turned off", "Upgrade or restore each server with the tools of PostgreSQL.");
-                }
-                final Endpoint login = target.memberLogin(first);
-                // The server of this machine has no extension while it copies the primary.
-                for (Row row :
-                        first.rows("SELECT host, port FROM pgraft_failover_status() WHERE port > 0 AND host <> ''")) {
-                    servers.add(() -> Session.open(login.at(row.text("host"), (int) row.number("port"))));
-                }
-                servers.add(0, target.sessions());
-            } catch (ToolException e) {
-                if (!e.isTemporary() || System.nanoTime() - deadline >= 0) {
-                    throw e;
-                }
-                Thread.sleep(500);
+        servers = Wait.retry(START_LIMIT, () -> servers(target));
+    }
+
+    private static List<Supplier<Session>> servers(Target target) throws IOException, InterruptedException {
+        try (Session first = target.connect()) {
+            if (!first.text("SHOW pgraft.failover").equals("on")) {
+                throw ToolException.failed(
+                        "failover is turned off", "Upgrade or restore each server with the tools of PostgreSQL.");
             }
+            final Endpoint login = target.memberLogin(first);
+            final List<Supplier<Session>> servers = new ArrayList<>(List.of(target.sessions()));
+            // The server of this machine has no extension while it copies the primary.
+            for (Row row :
+                    first.rows("SELECT host, port FROM pgraft_failover_status() WHERE port > 0 AND host <> ''")) {
+                servers.add(() -> Session.open(login.at(row.text("host"), (int) row.number("port"))));
+            }
+            return servers;
         }
     }
 
     /** Repeats a call until a server answers or refuses it. So a repetition must do no harm. */
     <T> T call(Function<Session, T> call) throws InterruptedException {
-        return Wait.value(SILENCE_LIMIT, () -> Optional.of(attempt(call))).orElseThrow();
+        return Wait.retry(SILENCE_LIMIT, () -> attempt(call));
     }
 
     private <T> T attempt(Function<Session, T> call) {

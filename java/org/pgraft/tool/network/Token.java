@@ -4,7 +4,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
@@ -64,17 +63,16 @@ public record Token(String id, String secret, Instant expiry) {
 
     /** Logs in to a member, which may be restarting. */
     public Session logIn(HostPort member, Output out) throws InterruptedException {
-        return Wait.value(Duration.ofSeconds(15), () -> {
-                    try {
-                        return Optional.of(logIn(member.host(), member.port()));
-                    } catch (ToolException e) {
-                        if (e.isTemporary()) {
-                            out.progress(member.host() + " does not respond; trying again for 15 seconds");
-                        }
-                        throw e;
-                    }
-                })
-                .orElseThrow();
+        return Wait.retry(Duration.ofSeconds(15), () -> {
+            try {
+                return logIn(member.host(), member.port());
+            } catch (ToolException e) {
+                if (e.isTemporary()) {
+                    out.progress(member.host() + " does not respond; trying again for 15 seconds");
+                }
+                throw e;
+            }
+        });
     }
 
     private Session logIn(String host, int port) {

@@ -67,7 +67,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         members.stream()
                 .filter(member -> member.votes() && !earlierVoters.contains(member.id()))
                 .forEach(member -> out.progress(member.name() + " has a vote"));
-        if (!ended && learners(members).contains(node.name())) {
+        if (!ended
+                && members.stream().anyMatch(member -> !member.votes() && member.name().equals(node.name()))) {
             throw ToolException.unknown(
                     node.name() + " streams, but has no vote yet",
                     "It gets one when enough other members respond. Start those that are down, or remove them. See"
@@ -78,7 +79,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     /** Returns false if members that are ready still have no vote after the time limit. */
     private boolean awaitVotes() throws InterruptedException {
         final long begin = System.nanoTime();
-        while (System.nanoTime() - begin < Primary.PATIENCE.toNanos()) {
+        return Wait.until(Primary.PATIENCE, () -> {
             final List<MemberStatus> members = primary.ask(Members::measured).stream()
                     .filter(MemberStatus::isAtActiveSite)
                     .toList();
@@ -87,21 +88,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                             .count()
                     >= 3;
             // Another learner can be restarting just now.
-            if (enough
+            return enough
                     ? members.stream().noneMatch(member -> !member.votes() && member.isReady())
-                    : members.size() < 3 || System.nanoTime() - begin > RESTART.toNanos()) {
-                return true;
-            }
-            TimeUnit.MILLISECONDS.sleep(250);
-        }
-        return false;
-    }
-
-    private static List<String> learners(List<MemberStatus> members) {
-        return members.stream()
-                .filter(member -> !member.votes())
-                .map(MemberStatus::name)
-                .toList();
+                    : members.size() < 3 || System.nanoTime() - begin > RESTART.toNanos();
+        });
     }
 
     private void awaitPeerPort() throws IOException, InterruptedException {

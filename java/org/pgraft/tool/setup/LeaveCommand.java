@@ -7,7 +7,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Action;
@@ -100,8 +99,7 @@ public final class LeaveCommand implements Action {
         if (node.owns(files) && files.isMember() && !force && NodeOptions.isHere(node)) {
             final Primary primary = machine.primary();
             final List<MemberStatus> members;
-            try (Session session = Wait.value(Duration.ofSeconds(15), () -> Optional.of(primary.connect()))
-                    .orElseThrow()) {
+            try (Session session = Wait.retry(Duration.ofSeconds(15), primary::connect)) {
                 session.rows("BEGIN");
                 // An interrupted init may not have created it. The end of the session undoes this.
                 session.rows("CREATE EXTENSION IF NOT EXISTS pgraft SCHEMA public");

@@ -78,21 +78,20 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
     /** A session of a superuser on the running server. Waits while that starts. */
     Session connect() throws IOException, InterruptedException {
         final Endpoint endpoint = server.endpoint();
-        final Session session = Wait.value(Primary.PATIENCE, () -> {
-                    try {
-                        return Optional.of(Session.open(endpoint));
-                    } catch (ToolException e) {
-                        if (server.postmaster().isPresent()
-                                && !e.getMessage().matches("(?s).*(authentication|password|pg_hba|does not exist).*")) {
-                            throw e;
-                        }
-                        throw ToolException.failed(
-                                e.getMessage(),
-                                "The server must run, and admit a superuser to the database postgres through"
-                                        + " its Unix socket. Set PGUSER and PGPASSWORD if necessary.");
-                    }
-                })
-                .orElseThrow();
+        final Session session = Wait.retry(Primary.PATIENCE, () -> {
+            try {
+                return Session.open(endpoint);
+            } catch (ToolException e) {
+                if (server.postmaster().isPresent()
+                        && !e.getMessage().matches("(?s).*(authentication|password|pg_hba|does not exist).*")) {
+                    throw e;
+                }
+                throw ToolException.failed(
+                        e.getMessage(),
+                        "The server must run, and admit a superuser to the database postgres through"
+                                + " its Unix socket. Set PGUSER and PGPASSWORD if necessary.");
+            }
+        });
         if (!session.isSuperuser()) {
             session.close();
             throw ToolException.failed("this command needs a superuser", "Set PGUSER to the name of one.");

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.TimeUnit;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.shared.os.MoveFile;
 import org.pgraft.tool.cli.Action;
@@ -188,19 +187,15 @@ public final class MoveCommand implements Action {
 
     /** The engine records the addresses of the others while this waits. */
     private static boolean works(Machine machine, Node node) throws IOException, InterruptedException {
-        final long begin = System.nanoTime();
-        while (System.nanoTime() - begin < PATIENCE.toNanos()) {
+        return Wait.until(PATIENCE, () -> {
             try (Session session = machine.primary().connect()) {
-                if (Members.withServers(session.quiet()).named(node.name()).isReady()) {
-                    return true;
-                }
+                return Members.withServers(session.quiet()).named(node.name()).isReady();
             } catch (ToolException e) {
                 if (!e.isTemporary()) {
                     throw e;
                 }
+                return false;
             }
-            TimeUnit.MILLISECONDS.sleep(500);
-        }
-        return false;
+        });
     }
 }

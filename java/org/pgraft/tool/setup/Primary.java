@@ -4,7 +4,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,12 +28,11 @@ final class Primary {
 
     /** Repeats the work while servers restart or fail over. */
     <T> T ask(Function<Session, T> work) throws InterruptedException {
-        return Wait.value(PATIENCE, () -> {
-                    try (Session session = connect()) {
-                        return Optional.of(work.apply(session));
-                    }
-                })
-                .orElseThrow();
+        return Wait.retry(PATIENCE, () -> {
+            try (Session session = connect()) {
+                return work.apply(session);
+            }
+        });
     }
 
     /** Like {@link #ask}, without a result. */

@@ -1,7 +1,6 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
@@ -221,27 +220,21 @@ public final class RotateCommand implements Action {
     }
 
     /** Waits until all members that take part use the credentials of this member, which have at least this step. */
-    private SharedCredentials awaitAgreement(long step, List<String> off) throws InterruptedException {
+    private SharedCredentials awaitAgreement(long step, List<String> off) throws IOException, InterruptedException {
         return Wait.value(Primary.PATIENCE, () -> {
                     send();
-                    try {
-                        final SharedCredentials own = machine.credentials().read();
-                        answers = answers.stream()
-                                .filter(row -> !off.contains(row.text("member"))
-                                        && (own.step() < step
-                                                || !own.fingerprint().equals(row.text("fingerprint"))))
-                                .toList();
-                        final Optional<SharedCredentials> canceled = answers.stream()
-                                .flatMap(row ->
-                                        own.cancelIfRival(Objects.toString(row.text("fingerprint"), "")).stream())
-                                .findAny();
-                        if (canceled.isPresent()) {
-                            machine.credentials().propose(canceled.get());
-                        }
-                        return Optional.of(own).filter(agreed -> answers.isEmpty());
-                    } catch (IOException e) {
-                        throw new UncheckedIOException(e);
+                    final SharedCredentials own = machine.credentials().read();
+                    answers = answers.stream()
+                            .filter(row -> !off.contains(row.text("member"))
+                                    && (own.step() < step || !own.fingerprint().equals(row.text("fingerprint"))))
+                            .toList();
+                    final Optional<SharedCredentials> canceled = answers.stream()
+                            .flatMap(row -> own.cancelIfRival(Objects.toString(row.text("fingerprint"), "")).stream())
+                            .findAny();
+                    if (canceled.isPresent()) {
+                        machine.credentials().propose(canceled.get());
                     }
+                    return Optional.of(own).filter(agreed -> answers.isEmpty());
                 })
                 .orElseThrow(() -> ToolException.unknown(
                                 "not all members have taken the next step",
