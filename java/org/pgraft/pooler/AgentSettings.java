@@ -1,13 +1,12 @@
 package org.pgraft.pooler;
 
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Properties;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.version.Version;
 
 /**
@@ -40,10 +39,7 @@ record AgentSettings(
         Duration maxLag) {
     /** Reads a file in the format of {@link Properties}, unless it needs a later version. */
     static AgentSettings read(Path file, ServerTls tls) throws IOException {
-        final Properties values = new Properties();
-        try (Reader text = Files.newBufferedReader(file)) {
-            values.load(text);
-        }
+        final Properties values = DurableFile.properties(file);
         Version.require(value(values, "version"), "file \"" + file + "\"");
         return new AgentSettings(
                 value(values, "name"),

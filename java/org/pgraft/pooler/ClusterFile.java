@@ -2,8 +2,6 @@ package org.pgraft.pooler;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Properties;
@@ -34,12 +32,7 @@ final class ClusterFile {
 
     /** Returns no values if the file is missing, or is from an earlier setup. */
     Map<String, String> read() throws IOException {
-        final Properties values = new Properties();
-        if (Files.exists(file)) {
-            try (InputStream in = Files.newInputStream(file)) {
-                values.load(in);
-            }
-        }
+        final Properties values = DurableFile.properties(file);
         if (!setup.equals(values.remove(SETUP))) {
             return Map.of();
         }

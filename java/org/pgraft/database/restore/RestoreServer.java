@@ -192,7 +192,7 @@ record RestoreServer(Settings settings, String name) {
     }
 
     private void writePrivate(String file, String text) throws IOException {
-        DurableFile.replace(folder().resolve(file), text.getBytes(StandardCharsets.UTF_8), "rw-------");
+        DurableFile.replace(folder().resolve(file), text, "rw-------");
     }
 
     /** The replay can have created more. */

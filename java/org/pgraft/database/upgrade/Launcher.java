@@ -1,7 +1,6 @@
 package org.pgraft.database.upgrade;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -121,7 +120,7 @@ record Launcher(Job job, Release next) {
                         next.number(),
                         quote(next.program("postgres")),
                         quote(job.running().program("postgres")));
-        DurableFile.replace(file, text.getBytes(StandardCharsets.UTF_8), "rwx------");
+        DurableFile.replace(file, text, "rwx------");
     }
 
     private static String quote(Path path) {

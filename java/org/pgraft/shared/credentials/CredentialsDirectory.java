@@ -97,7 +97,7 @@ public record CredentialsDirectory(Path path) {
     }
 
     public void write(SharedCredentials credentials) throws IOException {
-        replace(shared(), credentials.encode());
+        DurableFile.replace(shared(), credentials.encode(), "rw-------");
     }
 
     /** Writes all files for a new member. Needs Bouncy Castle. */
@@ -108,7 +108,7 @@ public record CredentialsDirectory(Path path) {
     }
 
     public void propose(SharedCredentials credentials) throws IOException {
-        replace(proposed(), credentials.encode());
+        DurableFile.replace(proposed(), credentials.encode(), "rw-------");
     }
 
     /** Updates the derived files, except the certificate. */
@@ -179,16 +179,12 @@ public record CredentialsDirectory(Path path) {
 
     private static void update(Path file, String text) throws IOException {
         if (!content(file).equals(text)) {
-            replace(file, text.getBytes(StandardCharsets.UTF_8));
+            DurableFile.replace(file, text, "rw-------");
         }
     }
 
     /** Empty if the file is missing. */
     private static String content(Path file) throws IOException {
-        return Files.exists(file) ? new String(Files.readAllBytes(file), StandardCharsets.UTF_8) : "";
-    }
-
-    private static void replace(Path file, byte[] content) throws IOException {
-        DurableFile.replace(file, content, "rw-------");
+        return new String(DurableFile.read(file), StandardCharsets.UTF_8);
     }
 }

@@ -1,8 +1,10 @@
 package org.pgraft.shared.os;
 
 import java.io.IOException;
+import java.io.StringReader;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
@@ -15,6 +17,7 @@ import java.security.NoSuchAlgorithmException;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Properties;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
@@ -79,6 +82,23 @@ public final class DurableFile {
         // The umask can have removed some.
         Files.setPosixFilePermissions(temporary, wanted);
         rename(temporary, file, DurableFile::sync);
+    }
+
+    /** As above, for a text in UTF-8. */
+    public static void replace(Path file, String text, String permissions) throws IOException {
+        replace(file, text.getBytes(StandardCharsets.UTF_8), permissions);
+    }
+
+    /** The content of a file; empty if it does not exist. */
+    public static byte[] read(Path file) throws IOException {
+        return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+    }
+
+    /** The same for a file in the format of {@link Properties}. */
+    public static Properties properties(Path file) throws IOException {
+        final Properties values = new Properties();
+        values.load(new StringReader(new String(read(file), StandardCharsets.UTF_8)));
+        return values;
     }
 
     /** Renames a file or directory within its directory, replacing an existing file. */

@@ -39,6 +39,6 @@ public record MoveFile(long millis, String address, List<String> contacts) {
         final StringBuilder text =
                 new StringBuilder().append(millis).append('\n').append(address).append('\n');
         contacts.forEach(contact -> text.append(contact).append('\n'));
-        DurableFile.replace(directory.resolve(NAME), text.toString().getBytes(StandardCharsets.UTF_8), "rw-------");
+        DurableFile.replace(directory.resolve(NAME), text.toString(), "rw-------");
     }
 }

@@ -1,6 +1,5 @@
 package org.pgraft.tool.machine;
 
-import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
@@ -102,9 +101,8 @@ public record NodeFiles(Path data, Path directory) {
     }
 
     private static Properties read(Path file) throws IOException {
-        final Properties values = new Properties();
+        final Properties values = DurableFile.properties(file);
         if (Files.exists(file)) {
-            values.load(new ByteArrayInputStream(Files.readAllBytes(file)));
             Version.require(values.getProperty("version", ""), "file \"" + file + "\"");
         }
         return values;

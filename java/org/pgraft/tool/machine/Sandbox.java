@@ -1,7 +1,6 @@
 package org.pgraft.tool.machine;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -167,7 +166,7 @@ public record Sandbox(
                 .add("sockets=" + sockets);
         nodes.forEach(node -> lines.add("node=" + node.name() + " " + node.port() + " " + node.peerPort()));
         settings.forEach(setting -> lines.add("setting=" + setting));
-        DurableFile.replace(directory.resolve(FILE), lines.toString().getBytes(StandardCharsets.UTF_8), "rw-------");
+        DurableFile.replace(directory.resolve(FILE), lines.toString(), "rw-------");
     }
 
     public Sandbox with(List<Node> others) {

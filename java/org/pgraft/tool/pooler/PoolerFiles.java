@@ -1,8 +1,6 @@
 package org.pgraft.tool.pooler;
 
 import java.io.IOException;
-import java.io.Reader;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -10,7 +8,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Properties;
 import java.util.stream.Collectors;
 import org.pgraft.pooler.ServerTls;
 import org.pgraft.shared.credentials.Generation;
@@ -21,17 +18,6 @@ import org.pgraft.tool.root.PoolerSteps;
 /** The configuration of the agent and of the PgBouncers. */
 record PoolerFiles(Path directory) {
     private static final String NOTICE = "; Written by pgraft pooler setup. Put your own settings into local.ini.\n";
-
-    /** The settings of the agent; none before the first setup. */
-    Properties read() throws IOException {
-        final Properties values = new Properties();
-        if (Files.exists(directory.resolve("agent.conf"))) {
-            try (Reader text = Files.newBufferedReader(directory.resolve("agent.conf"))) {
-                values.load(text);
-            }
-        }
-        return values;
-    }
 
     /** The files to write, by their names. They have {@link PoolerSteps#PASSWORD} in place of the password. */
     Map<String, String> texts(PoolerOptions options, PoolerPrograms programs) {
@@ -90,9 +76,9 @@ record PoolerFiles(Path directory) {
     /** Root does not write these files, because their content comes from a server. */
     void writeTls(ServerTls tls, Optional<String> roots) throws IOException {
         if (roots.isPresent()) {
-            DurableFile.replace(authority(), roots.get().getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+            DurableFile.replace(authority(), roots.get(), "rw-r--r--");
         }
-        DurableFile.replace(tlsFile(), tls.text().getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+        DurableFile.replace(tlsFile(), tls.text(), "rw-r--r--");
     }
 
     private Path tlsFile() {

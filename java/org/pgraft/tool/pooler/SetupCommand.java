@@ -12,6 +12,7 @@ import java.util.stream.Stream;
 import org.pgraft.pooler.ServerTls;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.Generation;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
@@ -44,7 +45,6 @@ import picocli.CommandLine.Mixin;
                     + " what it has learned about the cluster."
         })
 public final class SetupCommand implements Action {
-
     @Mixin
     private PoolerOptions options;
 
@@ -63,7 +63,9 @@ public final class SetupCommand implements Action {
         final PoolerPrograms programs = PoolerPrograms.find();
         final Account owner = owner();
         final PoolerFiles files = new PoolerFiles(directory.path());
-        final Properties earlier = directory.checkWritable() ? files.read() : new Properties();
+        final Properties earlier = directory.checkWritable()
+                ? DurableFile.properties(directory.path().resolve("agent.conf"))
+                : new Properties();
         final Optional<PoolerService> service = directory.isDefault() ? PoolerService.find() : Optional.empty();
         final boolean replacesPgBouncer =
                 service.filter(PoolerService::replacesPgBouncer).isPresent();

@@ -1,7 +1,6 @@
 package org.pgraft.tool.root;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
@@ -158,7 +157,7 @@ public final class ServerSteps implements RootHelper.Steps {
     /** Writes a file that all users can read. */
     static void write(Path file, String text) throws IOException {
         PathTrust.createDirectories(file.getParent());
-        DurableFile.replace(file, text.getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+        DurableFile.replace(file, text, "rw-r--r--");
     }
 
     static String systemctl(String... arguments) throws IOException, InterruptedException {

@@ -111,7 +111,7 @@ final class NewSandbox {
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
         Files.createDirectories(sandbox.sockets());
-        Nodes.write(directory.resolve("password"), Generation.random(18) + "\n");
+        DurableFile.replace(directory.resolve("password"), Generation.random(18) + "\n", "rw-------");
         for (int id = 1; id <= count; id++) {
             sandbox = Nodes.extended(sandbox, id, port, peerPort);
         }

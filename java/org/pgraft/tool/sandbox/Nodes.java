@@ -1,7 +1,6 @@
 package org.pgraft.tool.sandbox;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -17,7 +16,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.stream.Collectors;
-import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.ConfFile;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -197,10 +195,5 @@ final class Nodes {
 
     private static String seeLog(Node node) {
         return "See pgraft sandbox logs " + node.name() + ".";
-    }
-
-    /** Replaces a file that only the user of the servers can read. */
-    static void write(Path file, String text) throws IOException {
-        DurableFile.replace(file, text.getBytes(StandardCharsets.UTF_8), "rw-------");
     }
 }

@@ -1,7 +1,6 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -107,7 +106,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
                 throw ToolException.failed("another server has the name " + name + ", and may contain data", hint);
             }
             plan.add("stop the empty server " + name + ", and rename it to " + unused, () -> {
-                DurableFile.replace(start, UNUSED.getBytes(StandardCharsets.UTF_8), "rw-r--r--");
+                DurableFile.replace(start, UNUSED, "rw-r--r--");
                 Service.of(other).stop();
                 Programs.run("pg_renamecluster", name.release(), name.name(), unused.name())
                         .orFail("could not rename " + name, hint);

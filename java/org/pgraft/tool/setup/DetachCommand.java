@@ -66,7 +66,7 @@ public final class DetachCommand implements Action {
 
         // The settings come first, so that an interruption leaves no copy that starts without them.
         final ByteArrayOutputStream content = new ByteArrayOutputStream();
-        content.writeBytes(read(file));
+        content.writeBytes(DurableFile.read(file));
         content.writeBytes(
                 ("\n# Written by pgraft detach.\n" + String.join("\n", lines) + "\n").getBytes(StandardCharsets.UTF_8));
         DurableFile.replace(
@@ -194,10 +194,6 @@ public final class DetachCommand implements Action {
 
     /** Whether pgraft has written this file to prevent a start. */
     private static boolean isGuard(Path file) throws IOException {
-        return new String(read(file), StandardCharsets.UTF_8).contains("pgraft cluster");
-    }
-
-    private static byte[] read(Path file) throws IOException {
-        return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+        return new String(DurableFile.read(file), StandardCharsets.UTF_8).contains("pgraft cluster");
     }
 }

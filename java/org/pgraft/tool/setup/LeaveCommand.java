@@ -1,7 +1,6 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -155,7 +154,7 @@ public final class LeaveCommand implements Action {
         final LocalServer server = machine.server();
         plan.add("stop PostgreSQL", () -> {
             machine.createDirectories();
-            DurableFile.replace(machine.leaving(), outcome.name().getBytes(StandardCharsets.UTF_8), "rw-------");
+            DurableFile.replace(machine.leaving(), outcome.name(), "rw-------");
             service.stop();
         });
         final ConfigFiles config = machine.configFiles();
