@@ -36,15 +36,17 @@ public record ArchiveReader(Path data, String text) {
         return String.format("%08X.history", timeline);
     }
 
-    /**
-     * Fetches the history file of a timeline. Empty if the command fails.
-     *
-     * @param temporary a file for this purpose, relative to the data directory
-     */
-    public Optional<String> history(long timeline, Path temporary) throws IOException, InterruptedException {
-        final Path target = data.resolve(temporary);
+    /** Relative to the data directory. Each thread has its own file, because an earlier command can still hang. */
+    static Path temporary() {
+        return new ServerFiles(Path.of(""))
+                .folder("archived-" + Thread.currentThread().getId());
+    }
+
+    /** Fetches the history file of a timeline. Empty if the command fails. */
+    public Optional<String> history(long timeline) throws IOException, InterruptedException {
+        final Path target = data.resolve(temporary());
         try {
-            return fetch(historyName(timeline), temporary).delivered()
+            return fetch(historyName(timeline), temporary()).delivered()
                     ? Optional.of(Files.readString(target, StandardCharsets.ISO_8859_1))
                     : Optional.empty();
         } finally {
@@ -53,15 +55,15 @@ public record ArchiveReader(Path data, String text) {
     }
 
     /** Asks for a file as {@link #history} does, and discards it. */
-    public Answer ask(String name, Path temporary) throws IOException, InterruptedException {
+    public Answer ask(String name) throws IOException, InterruptedException {
         try {
-            return fetch(name, temporary);
+            return fetch(name, temporary());
         } finally {
-            Files.deleteIfExists(data.resolve(temporary));
+            Files.deleteIfExists(data.resolve(temporary()));
         }
     }
 
-    /** Asks for a file as {@link #history} does, and keeps it. */
+    /** Asks for a file, and keeps it at a path that is relative to the data directory. */
     Answer fetch(String name, Path temporary) throws IOException, InterruptedException {
         final Path target = data.resolve(temporary);
         Files.createDirectories(target.getParent());

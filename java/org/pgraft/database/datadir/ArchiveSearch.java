@@ -214,7 +214,7 @@ public final class ArchiveSearch {
 
     private boolean has(History history, long segment) throws IOException, InterruptedException {
         return counts(history, segment)
-                && archive.ask(name(history, segment), temporary()).delivered();
+                && archive.ask(name(history, segment)).delivered();
     }
 
     /**
@@ -222,9 +222,10 @@ public final class ArchiveSearch {
      * {@link #NOT_DELIVERED} if the archive does not deliver it.
      */
     private long compare(String name) throws IOException, InterruptedException {
-        final Path fetched = archive.data().resolve(temporary());
+        final Path temporary = ArchiveReader.temporary();
+        final Path fetched = archive.data().resolve(temporary);
         try {
-            if (!archive.fetch(name, temporary()).delivered() || Files.size(fetched) != segmentBytes) {
+            if (!archive.fetch(name, temporary).delivered() || Files.size(fetched) != segmentBytes) {
                 return NOT_DELIVERED;
             }
             return Files.exists(own(name)) ? Files.mismatch(fetched, own(name)) : 0;
@@ -234,7 +235,7 @@ public final class ArchiveSearch {
     }
 
     private Optional<History> history(long timeline) throws IOException, InterruptedException {
-        return archive.history(timeline, temporary())
+        return archive.history(timeline)
                 .filter(text -> !WalEnd.forks(text).isEmpty())
                 .map(text -> new History(timeline, text));
     }
@@ -255,11 +256,5 @@ public final class ArchiveSearch {
             }
         }
         throw new IOException("pg_wal has no WAL file");
-    }
-
-    /** Relative to the data directory. An earlier search can still hang. */
-    private static Path temporary() {
-        return new ServerFiles(Path.of(""))
-                .folder("archived-" + Thread.currentThread().getId());
     }
 }

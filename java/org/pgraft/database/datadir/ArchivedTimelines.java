@@ -40,9 +40,6 @@ public final class ArchivedTimelines implements AutoCloseable {
     /** A search that finds more ends, and the next one continues. A command can succeed for every name. */
     private static final int FOUND_MAX = 100;
 
-    /** Relative to the data directory, in which the command runs. Base backups do not contain it. */
-    private static final String TARGET = "pgsql_tmp_pgraft/timeline.history";
-
     /** The first line of a history file: timeline, position, reason. */
     private static final Pattern HISTORY =
             Pattern.compile("\\s*\\d+\\s+[0-9A-Fa-f]+/[0-9A-Fa-f]+\\s.*", Pattern.DOTALL);
@@ -148,7 +145,7 @@ public final class ArchivedTimelines implements AutoCloseable {
 
     private boolean exists(long timeline) throws IOException, InterruptedException {
         return new ArchiveReader(data, command)
-                .history(timeline, Path.of(TARGET))
+                .history(timeline)
                 .filter(HISTORY.asMatchPredicate())
                 .isPresent();
     }

@@ -1,7 +1,6 @@
 package org.pgraft.database.restore;
 
 import java.io.IOException;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,8 +14,6 @@ import org.pgraft.shared.postgres.WalEnd;
  * not get for the end. {@code restore_command} cannot list the archive, so this class asks it for later files.
  */
 final class ArchiveEnd {
-    private static final Path TEMPORARY = Path.of("pg_wal/RECOVERYXLOG");
-
     /** After so many consecutive files, the distances grow. */
     private static final int CONSECUTIVE = 8;
 
@@ -65,7 +62,7 @@ final class ArchiveEnd {
         }
         final String name = next(route.history());
         final String missing = "restore_command has not delivered " + name;
-        final Answer answer = ask(name);
+        final Answer answer = archive.ask(name);
         if (answer.delivered()) {
             return Optional.of(missing + ", but does now: it fails at times, or the archive still grows");
         }
@@ -82,21 +79,17 @@ final class ArchiveEnd {
         if (end.lastFile().isEmpty()) {
             return Optional.of(missing + ", or any other WAL file: " + answer.describe());
         }
-        final Answer repeated = ask(end.lastFile());
+        final Answer repeated = archive.ask(end.lastFile());
         if (!repeated.delivered()) {
             return Optional.of(missing + ", and no longer delivers " + end.lastFile() + ": " + repeated.describe());
         }
         return laterFile().map(later -> missing + ", but the archive has the later file " + later);
     }
 
-    private Answer ask(String name) throws IOException, InterruptedException {
-        return archive.ask(name, TEMPORARY);
-    }
-
     /** Whether the answer differs from that for a file that cannot exist, apart from names, times and other numbers. */
     private boolean hasFailed(Answer answer) throws IOException, InterruptedException {
-        final Answer absent = ask(route.history().file(Long.MAX_VALUE >> 1, segmentBytes));
-        final Answer again = ask(route.history().file(Long.MAX_VALUE >> 2, segmentBytes));
+        final Answer absent = archive.ask(route.history().file(Long.MAX_VALUE >> 1, segmentBytes));
+        final Answer again = archive.ask(route.history().file(Long.MAX_VALUE >> 2, segmentBytes));
         return answer.status() != absent.status()
                 || (wording(absent).equals(wording(again)) && !wording(answer).equals(wording(absent)));
     }
@@ -123,7 +116,7 @@ final class ArchiveEnd {
             names.add(next(new History(timeline, "")));
         }
         for (String name : names) {
-            if (ask(name).delivered()) {
+            if (archive.ask(name).delivered()) {
                 return Optional.of(name);
             }
         }

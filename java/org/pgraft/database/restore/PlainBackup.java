@@ -137,19 +137,13 @@ record PlainBackup(Facts facts, Map<String, Long> sizes, ArchiveReader command) 
 
     @Override
     public Optional<String> history(long timeline) throws IOException, InterruptedException {
-        return command.history(timeline, temporary());
-    }
-
-    private static Path temporary() {
-        return new ServerFiles(Path.of(""))
-                .folder("archived-" + Thread.currentThread().getName());
+        return command.history(timeline);
     }
 
     @Override
     public void checkWal(History history, long segmentBytes) throws IOException, InterruptedException {
         final String file = history.file(facts.end().position() - 1, segmentBytes);
-        final ArchiveReader.Answer answer = command.ask(file, temporary());
-        if (!answer.delivered()) {
+        if (!command.ask(file).delivered()) {
             throw new Refusal(
                     "restore_command does not deliver WAL file " + file + " of backup \"" + facts.name() + "\"",
                     "Check archive_command and restore_command. If the file is lost, take a new backup.");
