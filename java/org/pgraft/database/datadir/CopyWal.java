@@ -87,16 +87,13 @@ final class CopyWal {
         if (!all.isEmpty()) {
             // The last record can begin in the file before the last one.
             final Path needed = all.get(Math.max(0, all.size() - 2));
-            advance(
-                    SourceServer.of(programs, primary),
-                    slot,
-                    Segment.named(needed.getFileName().toString(), Files.size(needed)));
+            advance(SourceServer.of(programs, primary), slot, needed.getFileName().toString(), Files.size(needed));
         }
     }
 
-    private static void advance(SourceServer source, String slot, Segment first)
+    private static void advance(SourceServer source, String slot, String firstFile, long size)
             throws IOException, InterruptedException {
-        source.query(ADVANCE_SLOT.formatted(slot, WalEnd.lsn(first.start())));
+        source.query(ADVANCE_SLOT.formatted(slot, WalEnd.lsn(History.start(firstFile, size))));
     }
 
     void deleteRemains() throws IOException {
@@ -163,7 +160,7 @@ final class CopyWal {
                 deliver(file);
             }
             if (!complete.isEmpty()) {
-                advance(source, slot, Segment.named(delivered, size));
+                advance(source, slot, delivered, size);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -191,11 +188,6 @@ final class CopyWal {
 
     /** The part of the WAL that one file contains. */
     private record Segment(long start, long size) {
-        static Segment named(String name, long size) {
-            final long high = Long.parseLong(name.substring(8, 16), 16) << Integer.SIZE;
-            return new Segment(high + Long.parseLong(name.substring(16), 16) * size, size);
-        }
-
         Segment next() {
             return new Segment(start + size, size);
         }
@@ -207,7 +199,7 @@ final class CopyWal {
                     .filter(epoch -> state.contains(new WalEnd(epoch, start + size)))
                     .min()
                     .orElseThrow();
-            return "%08X%08X%08X".formatted(timeline, start >>> Integer.SIZE, (start & 0xFFFFFFFFL) / size);
+            return new History(timeline, "").file(start, size);
         }
 
         /** PostgreSQL renames old files for later use, so the name is not enough. */

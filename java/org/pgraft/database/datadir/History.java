@@ -21,6 +21,11 @@ public record History(long timeline, String text) {
         return "%08X%08X%08X".formatted(owner(position, segmentBytes), position >>> Integer.SIZE, segment);
     }
 
+    /** The position at which the WAL file with a name begins. */
+    public static long start(String file, long segmentBytes) {
+        return (Long.parseLong(file, 8, 16, 16) << Integer.SIZE) + Long.parseLong(file, 16, 24, 16) * segmentBytes;
+    }
+
     /** The timeline in this name. */
     long owner(long position, long segmentBytes) {
         return WalEnd.forks(text).stream()

@@ -39,7 +39,7 @@ final class InstalledPrograms implements ServerPrograms {
     public void create(Path data, Path wal) throws IOException, InterruptedException {
         begin();
         try {
-            final int status = Program.of(
+            Program.of(
                             directory.resolve("initdb"),
                             "--pgdata=" + data,
                             "--waldir=" + wal,
@@ -48,10 +48,7 @@ final class InstalledPrograms implements ServerPrograms {
                             "--encoding=UTF8",
                             "--no-locale",
                             "--no-instructions")
-                    .run(Offline::log);
-            if (status != 0) {
-                throw new IOException("initdb failed with status " + status);
-            }
+                    .runOrFail(Offline::log);
         } finally {
             end();
         }
@@ -64,9 +61,7 @@ final class InstalledPrograms implements ServerPrograms {
             // This was also checked when the rewind was planned. But the primary may have changed since then.
             final SourceServer source = new SourceServer(directory, primary);
             RewindCheck.run(source, data);
-            if (Rewind15.applies(data)) {
-                Rewind15.checkpoint(source);
-            }
+            Rewind15.checkpoint(source, data);
             return true;
         } catch (IOException e) {
             Offline.log(e.getMessage());

@@ -180,9 +180,7 @@ record PrimaryCopy(ServerFiles files, Path programs, TablespaceMapping mapping) 
             source.checkCopy();
             return Optional.empty();
         }
-        if (Rewind15.applies(files.data())) {
-            Rewind15.checkpoint(source);
-        }
+        Rewind15.checkpoint(source, files.data());
         return Optional.of(source.connection());
     }
 

@@ -31,13 +31,13 @@ public final class Rewind15 {
     }
 
     /**
-     * Writes a checkpoint on the primary, unless the last one has its timeline.
+     * With this version, writes a checkpoint on the primary, unless the last one has its timeline.
      *
      * @throws IOException also during recovery, because that checkpoint would have the timeline from before the
      *     promotion
      */
-    public static void checkpoint(SourceServer primary) throws IOException, InterruptedException {
-        if (!primary.query(HAS_CHECKPOINT).equals("t")) {
+    static void checkpoint(SourceServer primary, Path data) throws IOException, InterruptedException {
+        if (applies(data) && !primary.query(HAS_CHECKPOINT).equals("t")) {
             primary.query("CHECKPOINT");
         }
     }

@@ -26,7 +26,7 @@ public final class RewindCheck {
     public static void run(SourceServer source, Path data) throws IOException, InterruptedException {
         checkWritable(data);
         checkChecksums(source, data);
-        checkSpace(source.checkRewind(Tablespaces.names(data)), data);
+        checkSpace(source.checkRewind(Tablespaces.locations(data).keySet()), data);
     }
 
     /**
@@ -44,7 +44,7 @@ public final class RewindCheck {
     public static void checkWritable(Path data) throws IOException {
         requireWritable(data);
         for (Path entry : DurableFile.list(data)) {
-            if (belongsToServer(entry)) {
+            if (ServerFiles.isData(entry)) {
                 Files.walkFileTree(entry.toRealPath(), new WritableFiles());
             }
         }
@@ -54,14 +54,6 @@ public final class RewindCheck {
                 Files.walkFileTree(directory, new WritableFiles());
             }
         }
-    }
-
-    private static boolean belongsToServer(Path entry) {
-        final String name = entry.getFileName().toString();
-        return ServerFiles.isMoved(entry)
-                || name.equals("global")
-                || name.equals("pg_wal")
-                || name.equals("PG_VERSION");
     }
 
     private static void requireWritable(Path file) throws IOException {
@@ -108,7 +100,7 @@ public final class RewindCheck {
         for (Map.Entry<String, Long> file : sizes.entrySet()) {
             final Path local = data.resolve(file.getKey());
             final boolean replaced =
-                    belongsToServer(data.resolve(Path.of(file.getKey()).getName(0)));
+                    ServerFiles.isData(data.resolve(Path.of(file.getKey()).getName(0)));
             final long growth = file.getValue() - (replaced ? local.toFile().length() : 0);
             if (growth > 0) {
                 space.add(local.getParent(), growth);

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.Release;
@@ -20,7 +21,6 @@ import org.pgraft.shared.postgres.WalEnd;
  * {@code pg_wal}, because {@code pg_wal} can be on another disk.
  */
 public record ServerFiles(Path data) {
-
     /** Base backups skip names with this prefix. */
     static final String WORK = "pgsql_tmp_pgraft";
 
@@ -80,6 +80,11 @@ public record ServerFiles(Path data) {
     /** Whether the exchange moves an entry of the data directory. */
     public static boolean isMoved(Path file) {
         return MOVED.contains(file.getFileName().toString());
+    }
+
+    /** Whether an entry of the data directory belongs to the data, and not to this server. */
+    public static boolean isData(Path file) {
+        return isMoved(file) || Stream.of("global", "pg_wal", "PG_VERSION").anyMatch(file::endsWith);
     }
 
     /** The major version of PostgreSQL. */

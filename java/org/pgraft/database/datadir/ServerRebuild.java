@@ -16,6 +16,7 @@ import org.pgraft.database.condition.Condition;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.ServerState;
 import org.pgraft.database.datadir.ServerFiles.Kind;
+import org.pgraft.database.datadir.SpaceWatch.Work;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ReplacedFiles;
@@ -122,16 +123,9 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     /** Before the start: gives up a rewind or a copy whose source is no longer the primary of this cluster. */
     public static void forgetSource(Path data) throws IOException {
         final ServerFiles files = new ServerFiles(data);
-        if (OfflinePlan.exists(files)) {
-            OfflinePlan.cancel(files);
-        }
+        OfflinePlan.cancel(files);
         files.forgetCopied();
         files.forgetCopies();
-    }
-
-    /** A task that can fail and is repeated then. */
-    private interface Work {
-        void run() throws IOException, InterruptedException;
     }
 
     /** Starts to prepare a restart, unless that is already done or in progress. */

@@ -8,8 +8,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.stream.Collectors;
 import org.pgraft.shared.os.DurableFile;
 
 /**
@@ -57,11 +55,6 @@ public final class Tablespaces {
             locations.put(link.getFileName().toString(), location(link));
         }
         return locations;
-    }
-
-    /** The object ids of the tablespaces. */
-    static Set<String> names(Path data) throws IOException {
-        return links(data).stream().map(link -> link.getFileName().toString()).collect(Collectors.toUnmodifiableSet());
     }
 
     /** What belongs to a major version in the directory of a tablespace. */

@@ -45,11 +45,6 @@ interface BaseBackup {
     /** The setting for a server in this folder. */
     String restoreCommand(Path folder);
 
-    /** Returns the backups of the server's release, the latest first. There is at least one. See {@link #all}. */
-    static List<BaseBackup> list(Settings settings, String place) throws IOException, InterruptedException {
-        return usable(settings, all(settings, place));
-    }
-
     /**
      * Returns the backups of all releases, the latest first. There is at least one.
      *

@@ -12,7 +12,6 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
@@ -83,8 +82,7 @@ record RestoreServer(Settings settings, String name) {
 
     /** Whether an entry of a backup is used. The others belong to the server from which it was taken. */
     static boolean isData(Path entry) {
-        return (ServerFiles.isMoved(entry) && !entry.toString().endsWith(".signal"))
-                || Stream.of("global", "pg_wal", "PG_VERSION").anyMatch(entry::endsWith);
+        return ServerFiles.isData(entry) && !entry.toString().endsWith(".signal");
     }
 
     static void require(FreeSpace space) throws IOException {

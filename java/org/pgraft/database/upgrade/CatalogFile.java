@@ -84,9 +84,7 @@ public record CatalogFile(Folders folders) {
                     .toString()
                     .startsWith("PG_" + folders.files().version() + "_");
         }
-        return (ServerFiles.isMoved(name.getName(0))
-                        || Stream.of("global", "pg_wal", "PG_VERSION").anyMatch(name::startsWith))
-                && !name.endsWith("pg_internal.init");
+        return ServerFiles.isData(name.getName(0)) && !name.endsWith("pg_internal.init");
     }
 
     private static boolean isInTablespace(Path name) {

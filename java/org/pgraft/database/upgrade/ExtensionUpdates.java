@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.util.List;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
+import org.pgraft.shared.os.Program;
 
 /** Updates the extensions to their versions in the new release: first in the rehearsal, and then on the new primary. */
 record ExtensionUpdates(Job job) {
@@ -52,7 +53,7 @@ record ExtensionUpdates(Job job) {
         } catch (IOException e) {
             final String update = "the update of extension " + extension + " in " + database.name();
             final String reason = e.getMessage().replaceAll("\nHINT: .*", "");
-            if (e instanceof OwnServer.ExpiredException || findsCorruption(database, extension)) {
+            if (e instanceof Program.TimeLimitException || findsCorruption(database, extension)) {
                 job.warning(
                         "could not rehearse " + update + " on a copy without the rows of your tables: " + reason,
                         "Test it with the new release.");

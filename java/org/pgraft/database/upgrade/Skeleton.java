@@ -17,6 +17,7 @@ import java.util.regex.Pattern;
 import org.pgraft.database.cutover.work.Job;
 import org.pgraft.database.cutover.work.OwnServer;
 import org.pgraft.database.cutover.work.Refusal;
+import org.pgraft.database.datadir.History;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.Tablespaces;
 import org.pgraft.shared.os.DurableFile;
@@ -220,8 +221,7 @@ final class Skeleton {
     private ControlData copyFiles(String copied) throws IOException, InterruptedException {
         DurableFile.createDirectory(data);
         for (Path entry : DurableFile.list(real)) {
-            if (Files.isDirectory(entry)
-                    && (ServerFiles.isMoved(entry) || entry.endsWith("global") || entry.endsWith("pg_wal"))) {
+            if (Files.isDirectory(entry) && ServerFiles.isData(entry)) {
                 Files.createDirectory(target(entry));
             }
         }
@@ -305,8 +305,7 @@ final class Skeleton {
         for (Path file : DurableFile.list(real.resolve("pg_wal"))) {
             final String name = file.getFileName().toString();
             if (name.matches("[0-9A-F]{24}")) {
-                final long position =
-                        (Long.parseLong(name, 8, 16, 16) << Integer.SIZE) + Long.parseLong(name, 16, 24, 16) * size;
+                final long position = History.start(name, size);
                 if (Long.parseLong(name, 0, 8, 16) <= control.timeline()
                         && position + size > start
                         && position <= end) {

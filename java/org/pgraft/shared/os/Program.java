@@ -59,8 +59,8 @@ public final class Program {
     public static final class TimeLimitException extends IOException {
         private static final long serialVersionUID = 1L;
 
-        private TimeLimitException(String name, Duration limit) {
-            super(name + " has not ended within " + limit.toSeconds() + " seconds");
+        public TimeLimitException(String message) {
+            super(message);
         }
     }
 
@@ -260,7 +260,7 @@ public final class Program {
                     heard = System.nanoTime();
                 }
                 if (running && System.nanoTime() - begun > limit.toNanos()) {
-                    throw new TimeLimitException(name, limit);
+                    throw new TimeLimitException(name + " has not ended within " + limit.toSeconds() + " seconds");
                 }
                 if (running && System.nanoTime() - heard > silence.toNanos()) {
                     final String before = activity;

@@ -25,15 +25,6 @@ import org.slf4j.LoggerFactory;
 public record OwnServer(Release release, String connection, String database, long limitMillis) {
     private static final Logger LOG = LoggerFactory.getLogger(OwnServer.class);
 
-    /** The error of a call that takes too long. */
-    public static final class ExpiredException extends IOException {
-        private static final long serialVersionUID = 1L;
-
-        private ExpiredException() {
-            super("the time limit has expired");
-        }
-    }
-
     /** The remedy for a refused login. */
     static final String ADMIT =
             "In pg_hba.conf, admit the user of the server as a superuser, through the Unix socket and"
@@ -164,7 +155,7 @@ public record OwnServer(Release release, String connection, String database, lon
         }
         if (status != 0) {
             throw status == TIMED_OUT
-                    ? new ExpiredException()
+                    ? new Program.TimeLimitException("the time limit has expired")
                     : new IOException(output.toString().strip());
         }
         return output.toString().lines().toList();
