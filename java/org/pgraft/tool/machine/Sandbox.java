@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
@@ -12,6 +13,7 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.shared.postgres.Release;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Endpoint;
@@ -38,10 +40,6 @@ public record Sandbox(
 
         public LocalServer server() {
             return new LocalServer(directory.resolve(name()), directory.resolve(name()));
-        }
-
-        private String release() throws IOException {
-            return Files.readString(server().data().resolve("PG_VERSION")).strip();
         }
 
         public Path log() {
@@ -169,10 +167,6 @@ public record Sandbox(
         DurableFile.replace(directory.resolve(FILE), lines.toString(), "rw-------");
     }
 
-    public Sandbox with(List<Node> others) {
-        return new Sandbox(directory, installation, sockets, others, settings);
-    }
-
     /** Stops a server, if it runs. */
     public void stop(Node node, StopMode mode) throws IOException, InterruptedException {
         if (node.isRunning()) {
@@ -195,8 +189,9 @@ public record Sandbox(
         final Optional<Node> node = find(name);
         if (node.isPresent()) {
             stop(node.get(), StopMode.FAST);
-            with(nodes.stream().filter(other -> !other.equals(node.get())).toList())
-                    .save();
+            final List<Node> others = new ArrayList<>(nodes);
+            others.remove(node.get());
+            new Sandbox(directory, installation, sockets, others, settings).save();
         }
     }
 
@@ -209,7 +204,7 @@ public record Sandbox(
     /** The program that starts a node. During a major upgrade, the nodes can need different releases. */
     public Path serverProgram(Node node) throws IOException, InterruptedException {
         final Path script = directory.resolve(node.name() + ".pgraft/postgres");
-        return Files.exists(script) && !node.release().equals(installation.version())
+        return Files.exists(script) && !Release.version(node.server().data()).equals(installation.version())
                 ? script
                 : installation.program("postgres");
     }
@@ -218,7 +213,7 @@ public record Sandbox(
     public void adoptRelease() throws IOException, InterruptedException {
         final Set<String> releases = new HashSet<>();
         for (Node node : nodes) {
-            releases.add(node.release());
+            releases.add(Release.version(node.server().data()));
         }
         if (releases.size() == 1 && !releases.contains(installation.version())) {
             new Sandbox(directory, nodes.get(0).server().installation(), sockets, nodes, settings).save();

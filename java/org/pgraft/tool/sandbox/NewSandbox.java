@@ -8,10 +8,13 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.os.DurableFile;
+import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Account;
@@ -22,11 +25,17 @@ import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.root.SandboxSteps;
+import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The options for a new sandbox, and the preparation of its directory. */
-final class NewSandbox {
+/** {@code pgraft sandbox init}. */
+@Command(
+        name = "init",
+        header = "Create servers that form a cluster when they are started.",
+        description = "For root, the servers run as the user postgres. If there is no such user, the user pgraft"
+                + " is created.")
+final class NewSandbox implements Action {
     /** Marks a directory whose content a repeated command may delete, as long as it has no configuration. */
     private static final String INCOMPLETE = "sandbox.incomplete";
 
@@ -73,8 +82,25 @@ final class NewSandbox {
             description = "Add a setting to each postgresql.conf. Can be repeated.")
     private List<String> settings = new ArrayList<>();
 
-    /** Continues as the user of the servers, and creates all except the nodes. Call {@link #complete} at the end. */
-    Sandbox prepare(boolean failover, Output out) throws IOException, InterruptedException {
+    @Option(
+            names = "--failover",
+            description = "Make one server the primary, and the others standbys that can take over.")
+    private boolean failover;
+
+    @Override
+    public void run(Output out) throws IOException, InterruptedException {
+        final Sandbox sandbox = prepare(out);
+        final LocalCredentials credentials = new LocalCredentials(sandbox.directory(), sandbox.clusterId());
+        Nodes.inParallel(sandbox.nodes(), node -> Nodes.create(sandbox, node, credentials));
+        sandbox.save();
+        Files.delete(sandbox.directory().resolve(INCOMPLETE));
+        out.say("created " + sandbox.nodes().size() + " nodes in " + sandbox.directory()
+                + " (servers of PostgreSQL " + sandbox.installation().version() + ", user "
+                + Account.current().name() + ")");
+    }
+
+    /** Continues as the user of the servers, and creates all except the nodes. */
+    private Sandbox prepare(Output out) throws IOException, InterruptedException {
         check();
         RootHelper.allow(SandboxSteps.class, option.directory());
         final boolean created = Files.notExists(option.directory());
@@ -99,31 +125,24 @@ final class NewSandbox {
             common.add("pgraft.failover=on");
         }
         common.addAll(settings);
-        Sandbox sandbox = new Sandbox(
-                directory,
-                installation,
-                run.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_DIRECTORY_MAX
-                        ? Files.createTempDirectory("pgraft-run-")
-                        : run,
-                List.of(),
-                common);
+        final Path sockets = run.toString().getBytes(StandardCharsets.UTF_8).length > SOCKET_DIRECTORY_MAX
+                ? Files.createTempDirectory("pgraft-run-")
+                : run;
 
         deleteAllExcept(directory.resolve(INCOMPLETE));
 
-        Files.createDirectories(sandbox.sockets());
+        Files.createDirectories(sockets);
         DurableFile.replace(directory.resolve("password"), Generation.random(18) + "\n", "rw-------");
+        final List<Sandbox.Node> nodes = new ArrayList<>();
+        final Set<Integer> taken = new HashSet<>();
         for (int id = 1; id <= count; id++) {
-            sandbox = Nodes.extended(sandbox, id, port, peerPort);
+            nodes.add(new Sandbox.Node(
+                    id, Nodes.takePort(port, taken), Nodes.takePort(peerPort, taken), directory, sockets));
         }
         out.field("dir", directory.toString());
         out.field("cluster_id", clusterId);
-        out.field("nodes", Sandbox.names(sandbox.nodes()));
-        return sandbox;
-    }
-
-    static void complete(Sandbox sandbox) throws IOException {
-        sandbox.save();
-        Files.delete(sandbox.directory().resolve(INCOMPLETE));
+        out.field("nodes", Sandbox.names(nodes));
+        return new Sandbox(directory, installation, sockets, nodes, common);
     }
 
     /** Deletes the directory of a sandbox. Its parent can belong to root. */

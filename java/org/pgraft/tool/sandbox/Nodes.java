@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -79,17 +78,8 @@ final class Nodes {
         out.field(done, Sandbox.names(nodes));
     }
 
-    /** Plans one more node, with the first free ports from the given ones. */
-    static Sandbox extended(Sandbox sandbox, int id, int port, int peerPort) {
-        final List<Node> nodes = new ArrayList<>(sandbox.nodes());
-        final Set<Integer> taken = new HashSet<>();
-        nodes.forEach(node -> taken.addAll(List.of(node.port(), node.peerPort())));
-        nodes.add(
-                new Node(id, takePort(port, taken), takePort(peerPort, taken), sandbox.directory(), sandbox.sockets()));
-        return sandbox.with(nodes);
-    }
-
-    private static int takePort(int first, Set<Integer> taken) {
+    /** Returns the first free port from the given one, and adds it to those that are taken. */
+    static int takePort(int first, Set<Integer> taken) {
         for (int port = first; port <= 65535; port++) {
             if (taken.add(port) && !Ports.responds(HOST, port)) {
                 return port;

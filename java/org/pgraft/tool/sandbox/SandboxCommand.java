@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
                     + " switchover also accept --dir."
         },
         subcommands = {
-            Creation.Init.class,
+            NewSandbox.class,
             Lifecycle.Start.class,
             Lifecycle.Stop.class,
             Lifecycle.Restart.class,
@@ -22,7 +22,7 @@ import picocli.CommandLine.Command;
             Inspection.Status.class,
             Inspection.Psql.class,
             Inspection.Logs.class,
-            Creation.Destroy.class
+            DestroyCommand.class
         })
 public final class SandboxCommand {
     private SandboxCommand() {}
