@@ -5,7 +5,7 @@ import java.nio.file.Path;
 
 /** The main class of the agent. A restart loses nothing, so every unexpected error ends it. */
 public final class PoolerAgent {
-    private interface Task {
+    interface Task {
         void run() throws InterruptedException;
     }
 
@@ -17,24 +17,10 @@ public final class PoolerAgent {
         final Path state = directory.resolve("state");
         final AgentSettings settings =
                 AgentSettings.read(directory.resolve("agent.conf"), ServerTls.read(state.resolve(ServerTls.FILE)));
-        // Names such as app1 and app2 have consecutive values, so their poolers read from different standbys.
-        final int choice = settings.name().hashCode();
-        final SessionPort sessions = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));
-        start("sessions", sessions::run);
-        final ClusterFile file = new ClusterFile(state.resolve("cluster"), settings.setup());
-        final KnownCluster cluster = new KnownCluster(settings.servers(), settings.site(), file.read());
-        new Router(
-                        cluster,
-                        file,
-                        new Routes(cluster, settings.maxLag().toNanos(), choice),
-                        new PgBouncer("writes", settings.writePort(), state),
-                        new PgBouncer("reads", settings.readPort(), state),
-                        sessions,
-                        (server, router) -> start(server.toString(), new ServerSession(server, settings, router)::run))
-                .startSessions();
+        new Router(settings, state).startSessions();
     }
 
-    private static void start(String name, Task task) {
+    static void start(String name, Task task) {
         new Thread(() -> run(task), name).start();
     }
 

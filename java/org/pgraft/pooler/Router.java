@@ -1,11 +1,12 @@
 package org.pgraft.pooler;
 
+import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import org.pgraft.pooler.PgBouncer.Status;
 import org.pgraft.pooler.ServerView.State;
 
@@ -16,40 +17,36 @@ import org.pgraft.pooler.ServerView.State;
  * <p>Thread-safe. The lock is held while PgBouncer answers, but never while a server does.
  */
 final class Router {
+    private final AgentSettings settings;
     private final KnownCluster cluster;
     private final ClusterFile file;
     private final Routes routes;
     private final PgBouncer writes;
     private final PgBouncer reads;
     private final SessionPort sessionPort;
-    private final BiConsumer<Address, Router> startSession;
     private final Set<Address> sessions = new HashSet<>();
 
     /** The arguments of {@code pgraft_pooler_poll()}. Null means unknown. */
     record Report(boolean drained, String version, Boolean paused, Integer waitingClients) {}
 
-    Router(
-            KnownCluster cluster,
-            ClusterFile file,
-            Routes routes,
-            PgBouncer writes,
-            PgBouncer reads,
-            SessionPort sessionPort,
-            BiConsumer<Address, Router> startSession) {
-        this.cluster = cluster;
-        this.file = file;
-        this.routes = routes;
-        this.writes = writes;
-        this.reads = reads;
-        this.sessionPort = sessionPort;
-        this.startSession = startSession;
+    /** @param state the directory with the sockets of the PgBouncers, and with the files that the agent writes */
+    Router(AgentSettings settings, Path state) throws IOException {
+        this.settings = settings;
+        file = new ClusterFile(state.resolve("cluster"), settings.setup());
+        cluster = new KnownCluster(settings.servers(), settings.site(), file.read());
+        // Names such as app1 and app2 have consecutive values, so their poolers read from different standbys.
+        routes = new Routes(cluster, settings.maxLag().toNanos(), settings.name().hashCode());
+        writes = new PgBouncer("writes", settings.writePort(), state);
+        reads = new PgBouncer("reads", settings.readPort(), state);
+        sessionPort = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));
+        PoolerAgent.start("sessions", sessionPort::run);
     }
 
     /** Starts the sessions that are missing. */
     synchronized void startSessions() {
         for (Address server : routes.contacts()) {
             if (sessions.add(server)) {
-                startSession.accept(server, this);
+                PoolerAgent.start(server.toString(), new ServerSession(server, settings, this)::run);
             }
         }
     }
