@@ -4,8 +4,23 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.pgraft.shared.os.Program;
 
-/** The programs in a directory. One thread runs them, and another one can call {@link #stop}. */
-final class InstalledPrograms implements ServerPrograms {
+/**
+ * PostgreSQL's programs that change the files of a stopped server. One thread runs them, and another one can call
+ * {@link #stop}. Tests replace them.
+ */
+class InstalledPrograms {
+    /** The result of pg_rewind. */
+    enum Rewound {
+        /** The files are a copy of the primary now. */
+        DONE,
+        /** It has failed, and the files have not changed. */
+        UNCHANGED,
+        /** The server is being stopped, and the files have not changed. */
+        CANCELED,
+        /** The files cannot be used. */
+        INCOMPLETE
+    }
+
     private final Path directory;
 
     /**
@@ -35,8 +50,8 @@ final class InstalledPrograms implements ServerPrograms {
         Thread.interrupted();
     }
 
-    @Override
-    public void create(Path data, Path wal) throws IOException, InterruptedException {
+    /** Creates a server without data. */
+    void create(Path data, Path wal) throws IOException, InterruptedException {
         begin();
         try {
             Program.of(
@@ -54,8 +69,12 @@ final class InstalledPrograms implements ServerPrograms {
         }
     }
 
-    @Override
-    public boolean prepareRewind(Path data, String primary) throws InterruptedException {
+    /**
+     * Checks that {@link #rewind} can run, and makes the primary ready. Changes no files of this server.
+     *
+     * @return false if it cannot run now
+     */
+    boolean prepareRewind(Path data, String primary) throws InterruptedException {
         begin();
         try {
             // This was also checked when the rewind was planned. But the primary may have changed since then.
@@ -71,8 +90,8 @@ final class InstalledPrograms implements ServerPrograms {
         }
     }
 
-    @Override
-    public Rewound rewind(Path data, String primary) throws IOException {
+    /** Removes the changes that the primary does not have. */
+    Rewound rewind(Path data, String primary) throws IOException {
         int status = -1;
         boolean canceled = false;
         try {

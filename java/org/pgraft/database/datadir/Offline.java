@@ -21,10 +21,10 @@ public final class Offline {
 
     private final ServerFiles files;
     private final FileChanges changes;
-    private final ServerPrograms programs;
+    private final InstalledPrograms programs;
     private final Exchange exchange;
 
-    Offline(ServerFiles files, FileChanges changes, ServerPrograms programs) {
+    Offline(ServerFiles files, FileChanges changes, InstalledPrograms programs) {
         this.files = files;
         this.changes = changes;
         this.programs = programs;

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.datadir.ServerPrograms.Rewound;
+import org.pgraft.database.datadir.InstalledPrograms.Rewound;
 import org.pgraft.harness.Await;
 
 /** Somebody stops the server while pg_rewind runs. */

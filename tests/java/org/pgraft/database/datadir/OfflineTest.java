@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.database.datadir.ServerFiles.Kind;
-import org.pgraft.database.datadir.ServerPrograms.Rewound;
+import org.pgraft.database.datadir.InstalledPrograms.Rewound;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -50,12 +50,13 @@ final class OfflineTest {
     }
 
     /** PostgreSQL's programs. */
-    private static final class Programs implements ServerPrograms {
+    private static final class Programs extends InstalledPrograms {
         private final Rewound result;
         private boolean ready = true;
         private boolean killed;
 
         Programs(Rewound result, boolean killed) {
+            super(Path.of(""));
             this.result = result;
             this.killed = killed;
         }
@@ -277,7 +278,7 @@ final class OfflineTest {
         Files.writeString(files.data().resolve("PG_VERSION"), "15\n");
         OfflinePlan.rewind("rewound-1", "host=a port=1").write(files);
         final AtomicInteger seen = new AtomicInteger();
-        final ServerPrograms programs = new ServerPrograms() {
+        final InstalledPrograms programs = new InstalledPrograms(Path.of("")) {
             @Override
             public void create(Path data, Path wal) {
                 throw new AssertionError("the files can be used");
