@@ -4,11 +4,9 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -23,7 +21,7 @@ import picocli.CommandLine.Mixin;
                     + " raises the version of the cluster, and updates the extension in each database.",
             "Without failover, run it once for each primary."
         })
-public final class ConfirmVersionCommand implements Action {
+public final class ConfirmVersionCommand extends ClusterCommand {
     /** The limit -2 marks a database whose DROP was interrupted. */
     private static final String DATABASES = """
         SELECT datname, regexp_replace(quote_ident(datname), '[[:cntrl:]]', '?', 'g') AS shown, datallowconn
@@ -37,9 +35,6 @@ public final class ConfirmVersionCommand implements Action {
         SELECT true FROM pg_event_trigger
          WHERE evtenabled IN ('A', 'R') AND evtevent <> 'login'
            AND current_setting('event_triggers', true) IS DISTINCT FROM 'off'""";
-
-    @Mixin
-    private Target target;
 
     @Mixin
     private Confirmation confirmation;

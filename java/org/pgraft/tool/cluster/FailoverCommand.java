@@ -3,16 +3,13 @@ package org.pgraft.tool.cluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -20,15 +17,9 @@ import picocli.CommandLine.Parameters;
 @Command(
         header = "Make a server the primary if there is none.",
         description = "Use it if no server takes over by itself. If there is a primary, use pgraft switchover.")
-public final class FailoverCommand implements Action {
+public final class FailoverCommand extends ClusterCommand.Timed {
     private static final Duration LEASE_LIMIT = Duration.ofSeconds(30);
     private static final Duration ARCHIVE_LIMIT = Duration.ofMinutes(1);
-
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
 
     @Parameters(paramLabel = "NAME", description = "The new primary.")
     private String name;

@@ -1,22 +1,16 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code pgraft history}. */
 @Command(
         header = "Show the last 100 elections of a primary.",
         description = "The columns are those of the view pgraft.failover_history.")
-public final class HistoryCommand implements Action {
-    @Mixin
-    private Target target;
-
+public final class HistoryCommand extends ClusterCommand {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {

@@ -1,19 +1,13 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code pgraft pause}. */
 @Command(header = "Let no other server take over.", description = "The pause lasts until pgraft resume.")
-public final class PauseCommand implements Action {
-    @Mixin
-    private Target target;
-
+public final class PauseCommand extends ClusterCommand {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         try (Session session = target.connect()) {

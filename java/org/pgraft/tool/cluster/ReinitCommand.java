@@ -2,10 +2,8 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import java.util.List;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,13 +16,7 @@ import picocli.CommandLine.Parameters;
         description =
                 "It waits until the standby streams, which can take hours. If you interrupt it, the copy continues."
                         + " It asks first if the standby is delayed or paused, or does not respond.")
-public final class ReinitCommand implements Action {
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
-
+public final class ReinitCommand extends ClusterCommand.Timed {
     @Mixin
     private Confirmation confirmation;
 

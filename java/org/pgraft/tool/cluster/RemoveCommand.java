@@ -4,13 +4,11 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Sandbox;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -22,14 +20,8 @@ import picocli.CommandLine.Parameters;
         description = "Its server can be down. To remove the primary, run pgraft switchover first. If there is no"
                 + " such member, the command succeeds without a change. For a member of a site that may take over, it"
                 + " asks first.")
-public final class RemoveCommand implements Action {
+public final class RemoveCommand extends ClusterCommand.Timed {
     private static final String UNDEFINED_OBJECT = "42704";
-
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
 
     @Mixin
     private Confirmation confirmation;

@@ -4,12 +4,10 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.MemberStatus.Restart;
 import org.pgraft.tool.cluster.MemberStatus.State;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,14 +22,8 @@ import picocli.CommandLine.Option;
             "If you interrupt the command, the servers continue. Repeat it to follow the restart that is in"
                     + " progress. It fails if the restart is canceled, or stops at a server."
         })
-public final class RestartCommand implements Action {
+public final class RestartCommand extends ClusterCommand.Timed {
     private static final Duration USUAL_LIMIT = Duration.ofMinutes(10);
-
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
 
     @Option(names = "--pending", description = "Restart only the servers with changed settings or updated programs.")
     private boolean pendingOnly;

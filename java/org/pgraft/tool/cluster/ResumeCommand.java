@@ -1,25 +1,16 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code pgraft resume}. */
 @Command(
         header = "End the pause, and wait until there is a primary.",
         description = "If the primary was lost during the pause, another server takes over now.")
-public final class ResumeCommand implements Action {
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
-
+public final class ResumeCommand extends ClusterCommand.Timed {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
         final boolean changed;

@@ -3,15 +3,12 @@ package org.pgraft.tool.cluster;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Sandbox;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft snapshot} and its commands. */
@@ -49,13 +46,7 @@ public final class SnapshotCommand {
             name = "take",
             header = "Take a snapshot, which shortens the log.",
             description = "The server that responds takes it. Each member also takes snapshots automatically.")
-    static final class Take implements Action {
-        @Mixin
-        private Target target;
-
-        @Mixin
-        private TimeLimit limit;
-
+    static final class Take extends ClusterCommand.Timed {
         @Parameters(arity = "0..1", paramLabel = "NODE", description = "Only in a sandbox. Default: the leader.")
         private String node;
 
@@ -82,13 +73,7 @@ public final class SnapshotCommand {
     }
 
     /** A command for a file on the machine of the server. */
-    abstract static class WithFile implements Action {
-        @Mixin
-        private Target target;
-
-        @Mixin
-        private TimeLimit limit;
-
+    abstract static class WithFile extends ClusterCommand.Timed {
         @Parameters(
                 paramLabel = "FILE",
                 description = "The backup, on the machine of the server. With --dsn, an absolute path.")

@@ -5,11 +5,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.MemberStatus.State;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -20,7 +18,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         header = "Make another server the primary without losing a commit.",
         description = "It waits until the old primary is a standby. If you interrupt it, the servers continue.")
-public final class SwitchoverCommand implements Action {
+public final class SwitchoverCommand extends ClusterCommand.Timed {
     /** The primary cancels a switchover after 90 seconds. */
     private static final Duration USUAL_LIMIT = Duration.ofSeconds(100);
 
@@ -29,12 +27,6 @@ public final class SwitchoverCommand implements Action {
 
     /** Each refusal of an order is an error in the server log. */
     private static final long REPEAT_MILLIS = 1000;
-
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
 
     @Parameters(
             arity = "0..1",

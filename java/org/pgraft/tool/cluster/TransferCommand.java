@@ -1,27 +1,18 @@
 package org.pgraft.tool.cluster;
 
 import java.io.IOException;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft transfer}. */
 @Command(
         header = "Transfer Raft leadership to another member.",
         description = "It waits until the new leader accepts writes. To change the primary, use pgraft switchover.")
-public final class TransferCommand implements Action {
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
-
+public final class TransferCommand extends ClusterCommand.Timed {
     @Parameters(arity = "0..1", paramLabel = "NAME", description = "The new leader. Default: any other member.")
     private String name;
 

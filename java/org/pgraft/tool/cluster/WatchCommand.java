@@ -2,25 +2,19 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import java.util.Locale;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Terminal;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Target;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft watch}. */
 @Command(
         header = "Repeat status until you interrupt it.",
         description = "It continues while no server responds. With --json, each round is one line.")
-public final class WatchCommand implements Action {
+public final class WatchCommand extends ClusterCommand {
     private static final String CLEAR_SCREEN = "\033[H\033[2J";
-
-    @Mixin
-    private Target target;
 
     @Parameters(arity = "0..1", paramLabel = "SECONDS", defaultValue = "2", description = "The interval. Default: 2.")
     private double seconds;

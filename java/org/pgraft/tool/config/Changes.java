@@ -8,15 +8,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.machine.PathTrust;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -30,13 +28,7 @@ final class Changes {
             description = "All values change together, or none. A value of pg_hba.conf or pg_ident.conf replaces the"
                     + " whole list of the cluster, unless you use --append. The command says if a"
                     + " restart is necessary.")
-    static final class SetValues implements Action {
-        @Mixin
-        private Target target;
-
-        @Mixin
-        private TimeLimit limit;
-
+    static final class SetValues extends ClusterCommand.Timed {
         @Parameters(paramLabel = "NAME=VALUE", description = "A setting, or a line for one of the two lists.")
         private List<String> settings = new ArrayList<>();
 
@@ -116,13 +108,7 @@ final class Changes {
             name = "reset",
             header = "Remove settings or a list of access rules from the configuration.",
             description = "Then the files of each server apply again.")
-    static final class Reset implements Action {
-        @Mixin
-        private Target target;
-
-        @Mixin
-        private TimeLimit limit;
-
+    static final class Reset extends ClusterCommand.Timed {
         @Parameters(arity = "1..*", paramLabel = "NAME", description = "A setting, pg_hba.conf or pg_ident.conf.")
         private List<String> names;
 
@@ -140,13 +126,7 @@ final class Changes {
             name = "revert",
             header = "Return to an earlier version of the configuration.",
             description = "This undoes all later changes, and creates a new version.")
-    static final class Revert implements Action {
-        @Mixin
-        private Target target;
-
-        @Mixin
-        private TimeLimit limit;
-
+    static final class Revert extends ClusterCommand.Timed {
         @Parameters(
                 paramLabel = "VERSION",
                 description = "A version in pgraft config history; 0 is the empty configuration.")

@@ -2,13 +2,11 @@ package org.pgraft.tool.config;
 
 import java.io.IOException;
 import java.util.List;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** The group of commands {@code pgraft config}. */
 @Command(
@@ -26,10 +24,7 @@ import picocli.CommandLine.Mixin;
         })
 public final class ConfigCommand {
     @Command(name = "history", header = "Show the last 100 changes of the configuration.")
-    static final class History implements Action {
-        @Mixin
-        private Target target;
-
+    static final class History extends ClusterCommand {
         @Override
         public void run(Output out) throws IOException, InterruptedException {
             try (Session session = target.connect()) {

@@ -6,14 +6,13 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.machine.PathTrust;
 import org.pgraft.tool.machine.RootHelper;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.root.EditorSteps;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -30,13 +29,7 @@ import picocli.CommandLine.Parameters;
         description = "The editor is VISUAL, EDITOR, or else editor or vi. The command shows the difference, and"
                 + " asks. It fails if the configuration has changed meanwhile. After an error, it names"
                 + " the file with your text.")
-final class EditCommand implements Action {
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
-
+final class EditCommand extends ClusterCommand.Timed {
     @Mixin
     private Confirmation confirmation;
 

@@ -13,13 +13,11 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.pgraft.shared.postgres.ConfFile;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
 /** {@code pgraft config show}. */
@@ -28,10 +26,7 @@ import picocli.CommandLine.Parameters;
         header = "Show the settings and access rules of the cluster.",
         description = "A member is named if it has another value, needs a restart, has an error, or does not respond."
                 + " With --json, members has the rows of the view pgraft.config.")
-final class ShowCommand implements Action {
-    @Mixin
-    private Target target;
-
+final class ShowCommand extends ClusterCommand {
     @Parameters(paramLabel = "NAME", description = "A setting, pg_hba.conf or pg_ident.conf. Default: all.")
     private List<String> names = new ArrayList<>();
 

@@ -8,13 +8,12 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Stream;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.CutoverState;
 import org.pgraft.tool.cluster.Members;
-import org.pgraft.tool.machine.Target;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -29,15 +28,12 @@ import picocli.CommandLine.Option;
             "If you interrupt the command, the servers continue. Run it without a target to follow the restore"
                     + " that is in progress."
         })
-public final class RestoreCommand implements Action {
+public final class RestoreCommand extends ClusterCommand {
     private static final String KIND = "restore";
     private static final Map<String, String> PHASES = Map.of(
             "preparing", "recovering the backup; clients continue",
             "converting", "stopping the primary",
             "starting", "the restore is committed; starting the restored server");
-
-    @Mixin
-    private Target target;
 
     @Option(
             names = "--time",

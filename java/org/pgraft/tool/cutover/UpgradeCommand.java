@@ -10,10 +10,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.CutoverState;
 import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Parameters;
             "On Debian and Ubuntu, run it as root on each machine. After the upgrade, it renames the server of"
                     + " that machine, such as 17/main to 18/main, and waits for the others."
         })
-public final class UpgradeCommand implements Action {
+public final class UpgradeCommand extends ClusterCommand {
     private static final Map<String, String> PHASES = Map.of(
             "checking", "checking the members",
             "preparing", "rehearsing the upgrade",
@@ -47,9 +47,6 @@ public final class UpgradeCommand implements Action {
             "converting", "converting the catalog; clients wait",
             "starting", "the upgrade is committed; starting the new release",
             "finishing", "clients continue; updating extensions and statistics");
-
-    @Mixin
-    private Target target;
 
     @Parameters(arity = "0..1", paramLabel = "RELEASE", description = "The new major release, such as 18.")
     private Long release;

@@ -2,14 +2,12 @@ package org.pgraft.tool.monitoring;
 
 import java.io.IOException;
 import java.util.Collections;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.config.ClusterConfig;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** The group of commands {@code pgraft monitoring}. */
 @Command(
@@ -22,10 +20,7 @@ public final class MonitoringCommand {
             name = "off",
             header = "Close the port of pgraft monitoring on all members.",
             description = "A member with pgraft.metrics_enabled keeps its own port.")
-    static final class Off implements Action {
-        @Mixin
-        private Target target;
-
+    static final class Off extends ClusterCommand {
         @Override
         public void run(Output out) throws IOException, InterruptedException {
             try (Session session = target.connect()) {

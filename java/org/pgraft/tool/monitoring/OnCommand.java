@@ -6,18 +6,16 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.TimeLimit;
 import org.pgraft.tool.config.ClusterConfig;
 import org.pgraft.tool.machine.Ports;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code pgraft monitoring on}. */
@@ -26,7 +24,7 @@ import picocli.CommandLine.Option;
         header = "Turn on metrics, health checks and the status page, without a restart.",
         description = "This also applies to members that join later. The command reads the metrics of each running"
                 + " member. Repeat it to see the address of the status page again.")
-final class OnCommand implements Action {
+final class OnCommand extends ClusterCommand {
     private static final int FIRST_PORT = 9100;
     private static final int LAST_PORT = 9109;
     private static final Duration PATIENCE = Duration.ofSeconds(15);
@@ -36,9 +34,6 @@ final class OnCommand implements Action {
             paramLabel = "PORT",
             description = "Default: 9100, or the next port that no other program on a member uses.")
     private Integer port;
-
-    @Mixin
-    private Target target;
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {

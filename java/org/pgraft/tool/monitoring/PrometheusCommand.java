@@ -5,13 +5,11 @@ import com.google.gson.GsonBuilder;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Target;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code pgraft monitoring prometheus}. */
@@ -19,7 +17,7 @@ import picocli.CommandLine.Option;
         name = "prometheus",
         header = "Print the configuration for Prometheus.",
         description = "It contains the password of the metrics. Print it again after a member has joined or left.")
-final class PrometheusCommand implements Action {
+final class PrometheusCommand extends ClusterCommand {
     /** JSON is also YAML. */
     private static final Gson VALUES = new GsonBuilder().disableHtmlEscaping().create();
 
@@ -29,9 +27,6 @@ final class PrometheusCommand implements Action {
             description = "Refer to a copy of root.crt at this path, instead of including it. The Prometheus of Debian"
                     + " 12 needs this.")
     private String caFile;
-
-    @Mixin
-    private Target target;
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
