@@ -7,11 +7,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.regex.Pattern;
 import org.pgraft.database.rules.ArchivedWal;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.shared.postgres.WalEnd;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -39,10 +39,6 @@ public final class ArchivedTimelines implements AutoCloseable {
 
     /** A search that finds more ends, and the next one continues. A command can succeed for every name. */
     private static final int FOUND_MAX = 100;
-
-    /** The first line of a history file: timeline, position, reason. */
-    private static final Pattern HISTORY =
-            Pattern.compile("\\s*\\d+\\s+[0-9A-Fa-f]+/[0-9A-Fa-f]+\\s.*", Pattern.DOTALL);
 
     private final Path data;
     private final boolean archives;
@@ -146,7 +142,7 @@ public final class ArchivedTimelines implements AutoCloseable {
     private boolean exists(long timeline) throws IOException, InterruptedException {
         return new ArchiveReader(data, command)
                 .history(timeline)
-                .filter(HISTORY.asMatchPredicate())
+                .filter(text -> !WalEnd.forks(text).isEmpty())
                 .isPresent();
     }
 
