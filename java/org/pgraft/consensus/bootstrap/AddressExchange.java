@@ -170,7 +170,7 @@ public final class AddressExchange {
                 moved.add(answer.body());
                 confirmed.put(address, sent);
             }
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.warn("the member at {} sent malformed addresses", address);
         }
     }

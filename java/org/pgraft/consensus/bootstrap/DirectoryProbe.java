@@ -6,7 +6,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.peer.PeerClients;
-import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.node.identity.PresentedDirectory;
@@ -56,7 +55,7 @@ public final class DirectoryProbe {
                 throw new IllegalStateException("the server at this address is node " + handshake.node());
             }
             return handshake;
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             throw new CompletionException(e);
         }
     }

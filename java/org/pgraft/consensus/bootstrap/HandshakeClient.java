@@ -100,7 +100,7 @@ public final class HandshakeClient {
             return Optional.of(Handshake.decode(answer.body()));
         } catch (ExecutionException | TimeoutException e) {
             LOG.debug("no handshake with the member at {}: {}", address, e.toString());
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.warn("the member at {} sent a malformed handshake", address);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

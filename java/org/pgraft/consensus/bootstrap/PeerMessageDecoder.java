@@ -109,7 +109,7 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
                         .encode());
             }
             return answer(message, timeoutNanos).thenApply(Answer::encode);
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.debug("received a malformed message on the peer port", e);
             return CompletableFuture.completedFuture(
                     Answer.refused("the message is malformed").encode());

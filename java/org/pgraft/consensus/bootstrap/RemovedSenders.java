@@ -175,7 +175,7 @@ public final class RemovedSenders {
             final Answer answer = Answer.decode(response);
             return answer.verdict() == Verdict.ANSWERED
                     && KnownPeers.decode(answer.body()).contains(notice.getSender());
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.warn("a member sent a malformed list of removed members");
             return false;
         }

@@ -140,7 +140,7 @@ public final class RaftLeaseQuorum implements LeaseQuorum {
             final LeaseAckProto in = Messages.decode(answer.body(), LeaseAckProto.parser(), "lease confirmation");
             final LeaseAck ack = new LeaseAck(in.getTerm(), now - in.getEarlierAgeNanos());
             return hasDirectory(node, Messages.uuid(in.getDirectory()), now) ? ack : LeaseAck.NONE;
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             throw new IllegalStateException("node " + node + " sent a malformed answer to a lease request", e);
         }
     }

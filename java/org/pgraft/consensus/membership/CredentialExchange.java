@@ -79,7 +79,7 @@ public record CredentialExchange(
             final CredentialsInUseProto state =
                     Messages.decode(answer.body(), CredentialsInUseProto.parser(), "state of the credentials");
             return new NamedRow().text("fingerprint", state.getFingerprint()).text("error", state.getError());
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             return new NamedRow().text("error", e.getMessage());
         }
     }

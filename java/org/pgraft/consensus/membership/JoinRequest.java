@@ -102,7 +102,7 @@ public final class JoinRequest {
                 return new Reply(entry, null);
             }
             LOG.debug("unexpected response from {}", newNode);
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.debug("could not decode the response from {}", newNode, e);
         }
         return Reply.refusal(

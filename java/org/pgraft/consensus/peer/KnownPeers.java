@@ -226,7 +226,7 @@ public final class KnownPeers {
                 named.values().removeIf(since -> now - since >= ACCEPTED_NANOS);
                 decode(answer.body()).forEach(id -> named.put(id, now));
             }
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.warn("could not decode the list of members from member {}", by);
         }
     }

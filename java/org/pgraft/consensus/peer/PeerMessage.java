@@ -140,20 +140,16 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
                     Verdict.REFUSED, Messages.encode(RefusalProto.newBuilder().setReason(reason)));
         }
 
-        /** @throws MalformedException if the body is not that of a rejection */
-        public RefusalProto refusal() throws MalformedException {
-            try {
-                return Messages.decode(body, RefusalProto.parser(), "rejection");
-            } catch (PgraftException e) {
-                throw new MalformedException("malformed reason in the response from a member");
-            }
+        /** @throws PgraftException if the body is not that of a rejection */
+        public RefusalProto refusal() throws PgraftException {
+            return Messages.decode(body, RefusalProto.parser(), "rejection");
         }
 
         /** The reason, if the verdict is {@code REFUSED}. {@link #decode} has checked it. */
         public String reason() {
             try {
                 return refusal().getReason();
-            } catch (MalformedException e) {
+            } catch (PgraftException e) {
                 throw new IllegalStateException(e);
             }
         }
@@ -171,7 +167,7 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
                             + (answer.verdict() == Verdict.REFUSED ? ": " + answer.reason() : ""));
                 }
                 return answer.body();
-            } catch (ExecutionException | MalformedException e) {
+            } catch (ExecutionException | PgraftException e) {
                 throw new IOException(e.getMessage(), e);
             }
         }
@@ -183,10 +179,10 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
                     : Optional.empty();
         }
 
-        /** @throws MalformedException if the bytes are not a response of this version */
-        public static Answer decode(byte[] bytes) throws MalformedException {
+        /** @throws PgraftException if the bytes are not a response of this version */
+        public static Answer decode(byte[] bytes) throws PgraftException {
             if (bytes.length < 2 || bytes[0] != VERSION) {
-                throw new MalformedException("malformed response from a member");
+                throw PgraftException.malformed("response from a member");
             }
             final Answer answer = new Answer(
                     Verdict.of(bytes[1]),
@@ -198,15 +194,6 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         }
     }
 
-    /** The bytes cannot be decoded. The message had no effect. */
-    public static final class MalformedException extends Exception {
-        private static final long serialVersionUID = 1L;
-
-        MalformedException(String message) {
-            super(message);
-        }
-    }
-
     public byte[] encode() {
         final ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + body.remaining());
         out.put(VERSION).put(kind.code);
@@ -215,16 +202,16 @@ public record PeerMessage(Kind kind, UUID cluster, int from, ByteBuffer body) {
         return out.array();
     }
 
-    /** @throws MalformedException if the bytes are not a request of this version */
-    public static PeerMessage decode(byte[] bytes) throws MalformedException {
+    /** @throws PgraftException if the bytes are not a request of this version */
+    public static PeerMessage decode(byte[] bytes) throws PgraftException {
         if (bytes.length < HEADER_BYTES || bytes[0] != VERSION) {
-            throw new MalformedException("malformed message on the peer port");
+            throw PgraftException.malformed("message on the peer port");
         }
         final ByteBuffer in = ByteBuffer.wrap(bytes);
         in.get();
         final byte code = in.get();
         final Kind kind = Kind.of(code)
-                .orElseThrow(() -> new MalformedException("message of unknown type " + code + " on the peer port"));
+                .orElseThrow(() -> PgraftException.malformed("message of type " + code + " on the peer port"));
         return new PeerMessage(kind, new UUID(in.getLong(), in.getLong()), in.getInt(), in.slice());
     }
 }

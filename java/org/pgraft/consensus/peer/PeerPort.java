@@ -21,6 +21,7 @@ import org.apache.ratis.thirdparty.io.netty.channel.EventLoopGroup;
 import org.apache.ratis.thirdparty.io.netty.channel.ServerChannel;
 import org.apache.ratis.thirdparty.io.netty.channel.epoll.EpollChannelOption;
 import org.pgraft.consensus.group.RaftGroup;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.EngineThreads;
 
 /**
@@ -138,7 +139,7 @@ public final class PeerPort implements AutoCloseable {
     boolean isOfThisCluster(byte[] request) {
         try {
             return RaftGroup.isSameCluster(PeerMessage.decode(request).cluster(), cluster);
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PgraftException e) {
             return false;
         }
     }

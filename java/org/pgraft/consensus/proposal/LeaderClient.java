@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.node.protocol.Failure;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.BootClock;
@@ -155,7 +156,7 @@ public final class LeaderClient {
     private static PeerMessage.Answer decode(byte[] bytes) {
         try {
             return PeerMessage.Answer.decode(bytes);
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PgraftException e) {
             LOG.warn("could not decode a response from the leader", e);
             return PeerMessage.Answer.of(PeerMessage.Verdict.UNKNOWN);
         }

@@ -97,7 +97,7 @@ public final class LeaderLog implements ProposalQueue.Leader {
                     yield ProposalResult.NOT_APPENDED;
                 }
             };
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             LOG.warn("could not decode the response to a forwarded batch", e);
             return ProposalResult.UNKNOWN;
         }

@@ -15,13 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.PeerClients;
-import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.condition.PostgresErrors;
 import org.pgraft.database.datadir.SourceServer;
 import org.pgraft.node.runtime.EngineThreads;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.HostNames;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.os.HostPort;
@@ -76,7 +76,7 @@ public record NewConnections(
                     Answer.decode(client.call(address, request.get(), TimeUnit.SECONDS.toNanos(RESPONSE_SECONDS))
                             .get());
             return answer.verdict() == Verdict.REFUSED ? refused(cause + answer.reason(), otherServer) : Result.WORKS;
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PgraftException e) {
             return refused(cause + e.getMessage(), otherServer);
         } catch (ExecutionException e) {
             final ConnectionFailure failure = ConnectionFailure.of(e.getCause());

@@ -272,7 +272,7 @@ public final class LostMajority {
     private static Answer answer(CompletableFuture<byte[]> call, String name) throws PgraftException {
         try {
             return Answer.decode(call.get());
-        } catch (ExecutionException | PeerMessage.MalformedException e) {
+        } catch (ExecutionException | PgraftException e) {
             throw refused(
                     "server \"" + name + "\" runs, but has not answered",
                     "",

@@ -51,7 +51,7 @@ record CatalogPeers(int self, UUID cluster, RaftGroup raft, PeerClients clients,
                 throw new IOException(labels.of(node) + " does not have it");
             }
             return answer.body();
-        } catch (ExecutionException | PeerMessage.MalformedException e) {
+        } catch (ExecutionException | PgraftException e) {
             throw new IOException(labels.of(node) + " does not respond", e);
         }
     }

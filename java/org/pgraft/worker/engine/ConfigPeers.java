@@ -64,7 +64,7 @@ record ConfigPeers(
         try {
             final Answer answer = Answer.decode(bytes);
             return answer.verdict() == Verdict.ANSWERED ? answer.body() : Responses.error(SILENT);
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PgraftException e) {
             return Responses.error(Errors.wrongState(e.getMessage(), ""));
         }
     }

@@ -50,7 +50,7 @@ public record RepairMessages(
     public Optional<CompletionStage<byte[]>> handle(byte[] request) {
         try {
             return answer(PeerMessage.decode(request)).map(answer -> answer.thenApply(Answer::encode));
-        } catch (PeerMessage.MalformedException | PgraftException e) {
+        } catch (PgraftException e) {
             return Optional.of(CompletableFuture.completedFuture(
                     Answer.refused("the message is malformed").encode()));
         }

@@ -17,6 +17,7 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.node.proto.PeerProtos.CallProto;
+import org.pgraft.node.protocol.PgraftException;
 
 /** A client at the peer port that is not a member. It sends raw bytes or messages. Not thread-safe. */
 public final class UnknownClient implements AutoCloseable {
@@ -70,7 +71,7 @@ public final class UnknownClient implements AutoCloseable {
         CallProto response = CallProto.parseFrom(receive());
         try {
             return Answer.decode(response.getMessage().toByteArray());
-        } catch (PeerMessage.MalformedException e) {
+        } catch (PgraftException e) {
             throw new IOException("the call has failed: " + response.getError(), e);
         }
     }

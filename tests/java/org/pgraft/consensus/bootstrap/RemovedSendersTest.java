@@ -87,7 +87,7 @@ final class RemovedSendersTest {
             try {
                 return CompletableFuture.completedFuture(
                         voter.answer(PeerMessage.decode(request).body()).encode());
-            } catch (PeerMessage.MalformedException | PgraftException e) {
+            } catch (PgraftException e) {
                 return CompletableFuture.failedFuture(e);
             }
         })) {

@@ -17,6 +17,7 @@ import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
@@ -73,6 +74,6 @@ class LeaderClientTest {
         final byte[] bytes = PeerMessage.Answer.refused("why").encode();
         bytes[bytes.length - 1 - "why".length()] = 100;
 
-        assertThrows(PeerMessage.MalformedException.class, () -> PeerMessage.Answer.decode(bytes));
+        assertThrows(PgraftException.class, () -> PeerMessage.Answer.decode(bytes));
     }
 }

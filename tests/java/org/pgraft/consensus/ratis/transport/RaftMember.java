@@ -42,6 +42,7 @@ import org.pgraft.consensus.ratis.PgraftRpcType;
 import org.pgraft.consensus.ratis.RatisPeers;
 import org.pgraft.consensus.ratis.RatisProperties;
 import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.tls.Credentials;
 
@@ -112,7 +113,7 @@ final class RaftMember implements AutoCloseable {
                             PeerMessage.decode(request).body()))
                     .toByteArray();
             return CompletableFuture.completedFuture(new Answer(Verdict.ANSWERED, ByteBuffer.wrap(vote)).encode());
-        } catch (IOException | PeerMessage.MalformedException e) {
+        } catch (IOException | PgraftException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
