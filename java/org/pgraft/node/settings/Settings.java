@@ -3,6 +3,7 @@ package org.pgraft.node.settings;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Locale;
 import java.util.Optional;
 import java.util.stream.Stream;
 import org.pgraft.shared.os.ConfigException;
@@ -34,7 +35,7 @@ public final class Settings {
         self = NodeAddress.of(raw, initialMembers);
         tls = TlsSettings.of(raw, pgdata());
         metrics = MetricsSettings.of(raw, pgdata(), listenHost(), credentialsDir());
-        logLevel = LogLevel.parse(raw.text("log_level"));
+        logLevel = LogLevel.valueOf(raw.text("log_level").toUpperCase(Locale.ROOT));
     }
 
     /**

@@ -8,34 +8,24 @@ import org.pgraft.shared.os.ConfigException;
  */
 public enum TlsMode {
     /** No TLS. */
-    OFF(false, false, true),
+    OFF,
     /** Accepts connections with and without TLS; connects without TLS. */
-    ACCEPT(true, false, true),
+    ACCEPT,
     /** Accepts connections with and without TLS; connects with TLS. */
-    PREFER(true, true, true),
+    PREFER,
     /** TLS only. */
-    ON(true, true, false);
-
-    private final boolean acceptsTls;
-    private final boolean connectsWithTls;
-    private final boolean acceptsPlaintext;
-
-    TlsMode(boolean acceptsTls, boolean connectsWithTls, boolean acceptsPlaintext) {
-        this.acceptsTls = acceptsTls;
-        this.connectsWithTls = connectsWithTls;
-        this.acceptsPlaintext = acceptsPlaintext;
-    }
+    ON;
 
     public boolean acceptsTls() {
-        return acceptsTls;
+        return this != OFF;
     }
 
     public boolean connectsWithTls() {
-        return connectsWithTls;
+        return this == PREFER || this == ON;
     }
 
     public boolean acceptsPlaintext() {
-        return acceptsPlaintext;
+        return this != ON;
     }
 
     static TlsMode parse(String text) throws ConfigException {

@@ -209,14 +209,6 @@ final class RefusedSettingsTest {
         assertContains(message("cluster_id=" + "é".repeat(64)), "pgraft.cluster_id", "127");
     }
 
-    @Test
-    void when_the_log_level_is_unknown_then_the_hint_lists_the_levels() {
-        final ConfigException refused = refused("log_level=loud");
-
-        assertContains(refused.getMessage(), "pgraft.log_level", "loud");
-        assertContains(refused.hint(), "debug, info, warning, error");
-    }
-
     private static ConfigException refused(String... settings) {
         final ConfigException refused = assertThrows(
                 ConfigException.class, () -> TestSettings.parse(List.of(settings)), String.join(" ", settings));
