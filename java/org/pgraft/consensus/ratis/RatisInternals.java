@@ -1,5 +1,6 @@
 package org.pgraft.consensus.ratis;
 
+import java.io.IOException;
 import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
@@ -20,7 +21,7 @@ import org.apache.ratis.util.JvmPauseMonitor;
 import org.apache.ratis.util.Timestamp;
 
 /**
- * The private methods and fields of Ratis 3.3.0 that pgraft uses. The callers explain why they need them.
+ * The private methods and fields of Ratis 3.3.0 that pgraft uses. Most callers explain why they need them.
  *
  * <p>All are looked up when the class is loaded. So a version of Ratis that lacks one fails at the start, and not
  * during an election.
@@ -96,13 +97,36 @@ final class RatisInternals {
         ((AtomicBoolean) get(FIRST_ELECTION, member)).set(false);
     }
 
-    static JvmPauseMonitor pauseMonitor(RaftServer server) {
-        return (JvmPauseMonitor) get(PAUSE_MONITOR, server);
+    /**
+     * Stops the thread of Ratis that detects pauses of this process. The server must have started. Blocks until the
+     * thread has ended, which it does at once.
+     *
+     * <p>Works around Ratis 3.3.0: {@code JvmPauseMonitor} reads the statistics of the garbage collectors at least
+     * every 300 ms, with any configuration. In an idle cluster, this was a fifteenth of the CPU time. Remove this
+     * method when the monitor can be disabled.
+     *
+     * <p>After a pause of two election timeouts, the monitor would make a leader step down, and after a minute, it
+     * would close the server. pgraft does not need this. The lease of the leader has expired, and cannot be renewed if
+     * there is another leader. The old leader steps down after the first message with the new term.
+     */
+    static void stopPauseMonitor(RaftServer server) {
+        ((JvmPauseMonitor) get(PAUSE_MONITOR, server)).stop();
     }
 
-    /** Sets whether Ratis assumes that the JMX bean of a member is registered. */
-    static void setBeanRegistered(RaftServer.Division member, boolean registered) {
-        set(BEAN_NAME, get(BEAN, member), registered ? ObjectName.WILDCARD : null);
+    /**
+     * Starts Ratis without JMX. Meanwhile, the bean of the member seems to be registered already.
+     *
+     * <p>Works around Ratis 3.3.0: each member registers a bean, which pgraft does not use. That loads several hundred
+     * classes while the clients of a primary can wait for the start. Remove this method when Ratis has a setting for
+     * it.
+     */
+    static void startWithoutJmx(RaftServer server, RaftServer.Division member) throws IOException {
+        set(BEAN_NAME, get(BEAN, member), ObjectName.WILDCARD);
+        try {
+            server.start();
+        } finally {
+            set(BEAN_NAME, get(BEAN, member), null);
+        }
     }
 
     /** The buffer in which the writer thread collects entries for the open segment. */

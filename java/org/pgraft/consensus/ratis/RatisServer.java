@@ -212,11 +212,11 @@ public final class RatisServer implements AutoCloseable {
                 .build();
         final Optional<RaftServer.Division> member = find();
         if (member.isPresent()) {
-            ManagementBean.startWithout(server, member.get());
+            RatisInternals.startWithoutJmx(server, member.get());
         } else {
             server.start();
         }
-        PauseMonitor.stop(server);
+        RatisInternals.stopPauseMonitor(server);
         adjustMember();
         newMemberVotes.seeConfiguration();
         final ElectionTimer elections = new ElectionTimer(this::division, properties, parts.timer());
