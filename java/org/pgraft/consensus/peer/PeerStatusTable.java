@@ -125,8 +125,7 @@ public final class PeerStatusTable {
         removeFormerMembers(members);
         for (Follower follower : followers) {
             if (!configured.containsKey(follower.member().node())) {
-                final MemberStatus learner = learner(follower, names, reachableNanos / 1_000_000);
-                members.add(learner.with(health(learner.reachable(), learner.matchIndex(), nowNanos)));
+                members.add(learner(follower, names, nowNanos, reachableNanos / 1_000_000));
             }
         }
         return members;
@@ -199,19 +198,20 @@ public final class PeerStatusTable {
     }
 
     /** The status of a node that is catching up. It does not report, so only its log position is known. */
-    private static MemberStatus learner(Follower follower, Map<Integer, String> names, long reachableMillis) {
+    private MemberStatus learner(Follower follower, Map<Integer, String> names, long nowNanos, long reachableMillis) {
         final int id = follower.member().node();
         final InetSocketAddress address = HostPort.parse(follower.member().address());
         final long silent = follower.silentMillis();
         // Before the first response, this is the time since the leader has started to send its log.
         final boolean answered = follower.matchIndex() >= 0 || silent <= reachableMillis;
+        final Boolean reachable = answered ? Boolean.valueOf(silent <= reachableMillis) : null;
         return new MemberStatus(
                 id,
                 names.getOrDefault(id, ""),
                 address.getHostString(),
                 address.getPort(),
                 false,
-                answered ? Boolean.valueOf(silent <= reachableMillis) : null,
+                reachable,
                 follower.matchIndex(),
                 follower.nextIndex(),
                 answered ? silent : UNKNOWN,
@@ -219,7 +219,7 @@ public final class PeerStatusTable {
                 UNKNOWN,
                 UNKNOWN,
                 UNKNOWN,
-                Health.UNKNOWN);
+                health(reachable, follower.matchIndex(), nowNanos));
     }
 
     /**

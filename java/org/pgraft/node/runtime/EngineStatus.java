@@ -38,8 +38,9 @@ public record EngineStatus(
         List<MemberStatus> members,
         long membersAsOfNanos) {
 
-    /** The status of an engine that has not created its components yet. */
-    public static EngineStatus starting(int nodeId, String clusterId, Phase phase) {
+    /** The status of an engine that has not created its components yet, or whose log is closed. */
+    public static EngineStatus withoutLog(
+            int nodeId, String clusterId, Phase phase, SnapshotStatus snapshot, Counters counters) {
         return new EngineStatus(
                 phase,
                 nodeId,
@@ -53,9 +54,9 @@ public record EngineStatus(
                 -1,
                 -1,
                 0,
-                SnapshotStatus.NONE,
+                snapshot,
                 StoreStatus.CLOSED,
-                Counters.ZERO,
+                counters,
                 List.of(),
                 0);
     }
@@ -175,26 +176,7 @@ public record EngineStatus(
             long storeBytes,
             long term,
             long uptimeMillis,
-            Health health) {
-        /** Returns a copy with another health. */
-        public MemberStatus with(Health other) {
-            return new MemberStatus(
-                    nodeId,
-                    name,
-                    host,
-                    port,
-                    voter,
-                    reachable,
-                    matchIndex,
-                    nextIndex,
-                    lastContactMillis,
-                    appliedIndex,
-                    storeBytes,
-                    term,
-                    uptimeMillis,
-                    other);
-        }
-    }
+            Health health) {}
 
     /**
      * The health of a member. Members exchange the ordinal numbers. {@code PgraftHealth} in

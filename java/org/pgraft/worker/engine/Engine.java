@@ -449,7 +449,8 @@ public final class Engine {
     public EngineStatus status() {
         final Replica current = replica;
         if (current == null) {
-            return EngineStatus.starting(self, settings.clusterId(), phase);
+            return EngineStatus.withoutLog(
+                    self, settings.clusterId(), phase, EngineStatus.SnapshotStatus.NONE, EngineStatus.Counters.ZERO);
         }
         if (phase == Phase.RUNNING) {
             current.checkLeader();

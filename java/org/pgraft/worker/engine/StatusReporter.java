@@ -1,6 +1,5 @@
 package org.pgraft.worker.engine;
 
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -13,7 +12,6 @@ import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.Counters;
 import org.pgraft.node.runtime.EngineStatus.Phase;
-import org.pgraft.node.runtime.EngineStatus.Role;
 import org.pgraft.node.runtime.EngineStatus.SnapshotStatus;
 import org.pgraft.node.runtime.EngineStatus.StoreStatus;
 import org.pgraft.node.runtime.RequestCounters;
@@ -23,7 +21,6 @@ import org.pgraft.store.StoreStats;
 
 /** Collects the current status of this node. Thread-safe; does not block. */
 final class StatusReporter {
-    private static final long UNKNOWN = -1;
 
     private final int self;
     private final String clusterId;
@@ -69,24 +66,7 @@ final class StatusReporter {
         final SnapshotStatus snapshot = raft.snapshots().latest();
         final Optional<LogReader> open = raft.log();
         if (open.isEmpty()) {
-            return new EngineStatus(
-                    phase,
-                    self,
-                    clusterId,
-                    Role.NONE,
-                    0,
-                    0,
-                    0,
-                    UNKNOWN,
-                    0,
-                    UNKNOWN,
-                    UNKNOWN,
-                    0,
-                    snapshot,
-                    StoreStatus.CLOSED,
-                    counters,
-                    List.of(),
-                    0);
+            return EngineStatus.withoutLog(self, clusterId, phase, snapshot, counters);
         }
         final LogReader log = open.get();
         final PeerStatusTable.View view = members.latest();
