@@ -4,7 +4,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.stream.Collectors;
 import org.pgraft.shared.version.Version;
 
 /**
@@ -153,31 +152,5 @@ public record Identity(
         all.put(node, known);
         return new Identity(
                 clusterId, nodeId, directory, predecessor, run, member, members, all, removed, generation, version);
-    }
-
-    /** The members as one line, in the order of their ids: {@code 1=host:port,2=host:port}. */
-    String membersLine() {
-        return line(members);
-    }
-
-    /** The same for the removed nodes: {@code 4=directory,5=directory}. */
-    String removedLine() {
-        return line(removed);
-    }
-
-    private static String line(Map<Integer, ?> byNode) {
-        return new TreeMap<>(byNode)
-                .entrySet().stream()
-                        .map(member -> member.getKey() + "=" + member.getValue())
-                        .collect(Collectors.joining(","));
-    }
-
-    /** The directories of other nodes as one line: {@code 2=directory/run,3=directory/run}. */
-    String peerDirectoriesLine() {
-        return new TreeMap<>(peerDirectories)
-                .entrySet().stream()
-                        .map(peer -> peer.getKey() + "=" + peer.getValue().directory() + "/"
-                                + peer.getValue().run())
-                        .collect(Collectors.joining(","));
     }
 }

@@ -15,6 +15,7 @@ import java.util.UUID;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.DiskError;
@@ -322,10 +323,11 @@ public final class IdentityFiles {
         identity.predecessor().ifPresent(removed -> properties.setProperty("predecessor_uuid", removed.toString()));
         properties.setProperty("run", Long.toString(identity.run()));
         properties.setProperty("member", Boolean.toString(identity.member()));
-        properties.setProperty("members", identity.membersLine());
-        properties.setProperty("introduced", identity.peerDirectoriesLine());
+        properties.setProperty("members", line(identity.members(), address -> address));
+        properties.setProperty(
+                "introduced", line(identity.peerDirectories(), known -> known.directory() + "/" + known.run()));
         if (!identity.removed().isEmpty()) {
-            properties.setProperty("removed", identity.removedLine());
+            properties.setProperty("removed", line(identity.removed(), UUID::toString));
         }
         if (!identity.generation().equals(ClusterGeneration.FIRST)) {
             properties.setProperty(
@@ -381,7 +383,7 @@ public final class IdentityFiles {
                     Long.parseLong(required(properties, "run")),
                     Boolean.parseBoolean(required(properties, "member")),
                     byNode(properties.getProperty("members", ""), address -> address),
-                    peerDirectories(properties.getProperty("introduced", "")),
+                    byNode(properties.getProperty("introduced", ""), IdentityFiles::peerDirectory),
                     byNode(properties.getProperty("removed", ""), UUID::fromString),
                     new ClusterGeneration(
                             Long.parseLong(properties.getProperty("generation", "0")),
@@ -423,20 +425,18 @@ public final class IdentityFiles {
         return values;
     }
 
-    private static Map<Integer, KnownDirectory> peerDirectories(String line) {
-        final Map<Integer, KnownDirectory> peerDirectories = new HashMap<>();
-        for (String one : line.split(",")) {
-            final int equals = one.indexOf('=');
-            final int slash = one.indexOf('/');
-            if (equals > 0 && slash > equals) {
-                peerDirectories.put(
-                        Integer.parseInt(one.substring(0, equals)),
-                        new KnownDirectory(
-                                UUID.fromString(one.substring(equals + 1, slash)),
-                                Long.parseLong(one.substring(slash + 1))));
-            }
-        }
-        return peerDirectories;
+    private static KnownDirectory peerDirectory(String text) {
+        final int slash = text.indexOf('/');
+        final long run = Long.parseLong(text.substring(slash + 1));
+        return new KnownDirectory(UUID.fromString(text.substring(0, Math.max(slash, 0))), run);
+    }
+
+    /** A value for each node as one line, in the order of the ids: {@code 1=host:port,2=host:port}. */
+    private static <T> String line(Map<Integer, T> byNode, Function<T, String> format) {
+        return byNode.keySet().stream()
+                .sorted()
+                .map(node -> node + "=" + format.apply(byNode.get(node)))
+                .collect(Collectors.joining(","));
     }
 
     private static EngineException corrupted(Path file, Exception cause) {
