@@ -175,19 +175,7 @@ public record FailoverState(
     }
 
     public FailoverState with(Origin changed) {
-        return new FailoverState(
-                version + 1,
-                epoch,
-                electing,
-                address,
-                quorums,
-                promotions,
-                systemId,
-                firstWal,
-                stopped,
-                orders,
-                lossMax,
-                changed);
+        return next(stopped, lossMax, changed);
     }
 
     /** Whether a cutover is committed, and the first primary of the new data is not elected yet. */
@@ -253,23 +241,15 @@ public record FailoverState(
 
     /** Records that the primary was shut down, and no other server shall take over. */
     FailoverState withStopped() {
-        return new FailoverState(
-                version + 1,
-                epoch,
-                electing,
-                address,
-                quorums,
-                promotions,
-                systemId,
-                firstWal,
-                true,
-                orders,
-                lossMax,
-                origin);
+        return next(true, lossMax, origin);
     }
 
     /** Records how much an election may lose. */
     public FailoverState withLossMax(long bytes) {
+        return next(stopped, bytes, origin);
+    }
+
+    private FailoverState next(boolean down, long loss, Origin data) {
         return new FailoverState(
                 version + 1,
                 epoch,
@@ -279,10 +259,10 @@ public record FailoverState(
                 promotions,
                 systemId,
                 firstWal,
-                stopped,
+                down,
                 orders,
-                bytes,
-                origin);
+                loss,
+                data);
     }
 
     /** The epoch of the last primary; 0 if there was none. */
