@@ -1,6 +1,5 @@
 package org.pgraft.consensus.lease;
 
-import java.nio.ByteBuffer;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -28,8 +27,6 @@ public final class ChangeResult {
     /** Time reserved for sending the response before the sender times out. */
     private static final long RESPONSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-    private static final ByteBuffer DONE = ByteBuffer.wrap(new byte[] {1}).asReadOnlyBuffer();
-
     private ChangeResult() {}
 
     /** How long the leader may wait, so that its response arrives before the sender times out. */
@@ -39,7 +36,7 @@ public final class ChangeResult {
 
     /** The requested state is reached. */
     public static Answer done() {
-        return new Answer(Verdict.ANSWERED, Responses.ok(DONE.duplicate()));
+        return new Answer(Verdict.ANSWERED, Responses.success());
     }
 
     /** Something may have changed, but the request is not complete. The sender retries. */

@@ -3,8 +3,8 @@ package org.pgraft.consensus.ratis;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
-import org.apache.ratis.proto.RaftProtos.RaftPeerProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
 import org.apache.ratis.server.raftlog.RaftLog;
@@ -16,7 +16,6 @@ import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
-import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.protocol.WireWriter;
@@ -143,33 +142,23 @@ final class RatisLog implements LogReader {
     }
 
     private static String peers(LogEntryProto entry) {
-        final StringBuilder text = new StringBuilder();
-        for (RaftPeerProto peer : entry.getConfigurationEntry().getPeersList()) {
-            text.append(text.length() == 0 ? "" : ",")
-                    .append(peer.getId().toStringUtf8())
-                    .append('=')
-                    .append(peer.getAddress());
-        }
-        return text.toString();
+        return entry.getConfigurationEntry().getPeersList().stream()
+                .map(peer -> peer.getId().toStringUtf8() + "=" + peer.getAddress())
+                .collect(Collectors.joining(","));
     }
 
     private static Description batch(ByteBuffer data) {
         try {
             final Batch batch = Batch.decode(data);
-            final List<ByteBuffer> requests = batch.requests();
+            final List<Request> requests = batch.decodeRequests();
             if (requests.size() == 1) {
-                final Request request = Requests.decode(requests.get(0).duplicate());
-                return new Description(1, batch.timeMillis(), request.type(), request.describe());
+                final Request only = requests.get(0);
+                return new Description(1, batch.timeMillis(), only.type(), only.describe());
             }
-            final StringBuilder text = new StringBuilder();
-            for (ByteBuffer bytes : requests) {
-                final Request request = Requests.decode(bytes.duplicate());
-                text.append(text.length() == 0 ? "" : "; ")
-                        .append(request.type())
-                        .append(' ')
-                        .append(request.describe());
-            }
-            return new Description(1, batch.timeMillis(), "batch", text.toString());
+            final String text = requests.stream()
+                    .map(request -> request.type() + " " + request.describe())
+                    .collect(Collectors.joining("; "));
+            return new Description(1, batch.timeMillis(), "batch", text);
         } catch (PgraftException e) {
             return new Description(1, 0, "unreadable", e.getMessage());
         }

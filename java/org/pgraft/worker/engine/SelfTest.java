@@ -3,7 +3,6 @@ package org.pgraft.worker.engine;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -45,12 +44,7 @@ final class SelfTest {
             final String reached = Responses.isOk(answered) ? "" : "the leader did not respond";
             final boolean passed = written.isEmpty() && readable.isEmpty() && reached.isEmpty();
             final String report = line("directory", written) + line("store", readable) + line("leader", reached);
-            final byte[] text = report.getBytes(StandardCharsets.UTF_8);
-            return Responses.ok(ByteBuffer.allocate(1 + 4 + text.length)
-                    .put((byte) (passed ? 1 : 0))
-                    .putInt(text.length)
-                    .put(text)
-                    .flip());
+            return Responses.begin().flag(passed).text(report).done();
         });
     }
 
