@@ -31,7 +31,17 @@ import org.pgraft.shared.version.Version;
  *
  * <p>Not thread-safe; apply thread only.
  */
-final class Applier {
+record Applier(
+        Tables tables,
+        Counters counters,
+        Dedupe dedupe,
+        MemberTable members,
+        LeaderLeaseTable leaderLease,
+        RecordTable failover,
+        RecordTable configuration,
+        TtlLeases ttlLeases,
+        KeyGrants keyGrants,
+        Scratch scratch) {
     /** Records checked for pruning with each entry, in addition to two for each record that the entry wrote. */
     private static final int PRUNED_PER_ENTRY = 256;
 
@@ -40,38 +50,6 @@ final class Applier {
 
     /** Bytes of the batch result that are reserved for each request. */
     private static final int SHORT_RESPONSE_BYTES = 512;
-
-    private final Tables tables;
-    private final Counters counters;
-    private final Dedupe dedupe;
-    private final MemberTable members;
-    private final LeaderLeaseTable leaderLease;
-    private final RecordTable failover;
-    private final RecordTable configuration;
-    private final TtlLeases ttlLeases;
-    private final KeyGrants keyGrants;
-    private final Scratch scratch = new Scratch();
-
-    Applier(
-            Tables tables,
-            Counters counters,
-            Dedupe dedupe,
-            MemberTable members,
-            LeaderLeaseTable leaderLease,
-            RecordTable failover,
-            RecordTable configuration,
-            TtlLeases ttlLeases,
-            KeyGrants keyGrants) {
-        this.tables = tables;
-        this.counters = counters;
-        this.dedupe = dedupe;
-        this.members = members;
-        this.leaderLease = leaderLease;
-        this.failover = failover;
-        this.configuration = configuration;
-        this.ttlLeases = ttlLeases;
-        this.keyGrants = keyGrants;
-    }
 
     /**
      * Applies one entry. The caller writes the applied position. Several entries can have the same transaction.

@@ -90,13 +90,6 @@ public final class Store implements AutoCloseable {
     private final Listener listener;
     private final Gate gate = new Gate();
     private final Counters counters = new Counters();
-    private final Dedupe dedupe;
-    private final MemberTable members;
-    private final LeaderLeaseTable leaderLease;
-    private final RecordTable failover;
-    private final RecordTable configuration;
-    private final TtlLeases ttlLeases;
-    private final KeyGrants keyGrants;
     private final Applier applier;
     private final StoreReader reader;
     private final AtomicReference<StoreFailedException> failure = new AtomicReference<>();
@@ -111,15 +104,17 @@ public final class Store implements AutoCloseable {
         this.directory = directory;
         this.mapBytes = mapBytes;
         this.listener = listener;
-        this.dedupe = new Dedupe(tables.dedupe());
-        this.members = new MemberTable(tables.members());
-        this.leaderLease = new LeaderLeaseTable(tables.meta());
-        this.failover = RecordTable.failover(tables.meta());
-        this.configuration = RecordTable.configuration(tables.meta());
-        this.ttlLeases = new TtlLeases(tables);
-        this.keyGrants = new KeyGrants(tables);
         this.applier = new Applier(
-                tables, counters, dedupe, members, leaderLease, failover, configuration, ttlLeases, keyGrants);
+                tables,
+                counters,
+                new Dedupe(tables.dedupe()),
+                new MemberTable(tables.members()),
+                new LeaderLeaseTable(tables.meta()),
+                RecordTable.failover(tables.meta()),
+                RecordTable.configuration(tables.meta()),
+                new TtlLeases(tables),
+                new KeyGrants(tables),
+                new Scratch());
         this.reader = new StoreReader(
                 tables, gate, cause -> failed("could not read the store in \"" + directory + "\"", cause));
     }
@@ -155,19 +150,19 @@ public final class Store implements AutoCloseable {
     private void load() {
         try (Txn<ByteBuffer> txn = tables.env().txnRead()) {
             counters.load(txn, tables.meta());
-            dedupe.load(txn);
-            members.load(txn);
-            leaderLease.load(txn);
-            failover.load(txn);
-            configuration.load(txn);
-            ttlLeases.load(txn);
-            keyGrants.load(txn);
+            applier.dedupe().load(txn);
+            applier.members().load(txn);
+            applier.leaderLease().load(txn);
+            applier.failover().load(txn);
+            applier.configuration().load(txn);
+            applier.ttlLeases().load(txn);
+            applier.keyGrants().load(txn);
         }
-        publish(members.all());
+        publish();
         growMap();
     }
 
-    private void publish(List<MemberRecord> all) {
+    private void publish() {
         published = new Published(
                 counters.version(),
                 new StoreStats(
@@ -181,10 +176,10 @@ public final class Store implements AutoCloseable {
                         counters.get(Counter.QUOTA),
                         counters.get(Counter.PUTS),
                         counters.get(Counter.DELETES)),
-                leaderLease.last(),
-                failover.current(),
-                configuration.current(),
-                all);
+                applier.leaderLease().last(),
+                applier.failover().current(),
+                applier.configuration().current(),
+                applier.members().all());
     }
 
     /** Enlarges the map if the replicated quota is larger than this node's setting. */
@@ -283,7 +278,7 @@ public final class Store implements AutoCloseable {
                 counters.save(txn, tables.meta());
                 txn.commit();
             }
-            publish(members.all());
+            publish();
             growMap();
             done = true;
         } catch (LaterVersionException e) {
@@ -441,7 +436,7 @@ public final class Store implements AutoCloseable {
      * being applied.
      */
     public Collection<TtlLease> ttlLeases() {
-        return ttlLeases.all();
+        return applier.ttlLeases().all();
     }
 
     /**
@@ -461,7 +456,7 @@ public final class Store implements AutoCloseable {
      * @throws PgraftException if the lease does not exist
      */
     public TtlLease requireTtlLease(long lease) throws PgraftException {
-        return ttlLeases.find(lease).orElseThrow(() -> new PgraftException(TtlLeases.missing(lease)));
+        return applier.ttlLeases().find(lease).orElseThrow(() -> new PgraftException(TtlLeases.missing(lease)));
     }
 
     /** All current and former members, in the order of their ids. */
