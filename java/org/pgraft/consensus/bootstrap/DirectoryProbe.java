@@ -17,22 +17,11 @@ import org.pgraft.shared.os.HostPort;
  * directory, with its votes and its log, identifies a member.
  *
  * <p>Immutable; does not block.
+ *
+ * @param mine this node's directory, which every handshake contains
  */
-public final class DirectoryProbe {
+public record DirectoryProbe(int self, UUID cluster, PresentedDirectory mine, PeerClients clients) {
     private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
-
-    private final int self;
-    private final UUID cluster;
-    private final PresentedDirectory mine;
-    private final PeerClients clients;
-
-    /** @param mine this node's directory, which every handshake contains */
-    public DirectoryProbe(int self, UUID cluster, PresentedDirectory mine, PeerClients clients) {
-        this.self = self;
-        this.cluster = cluster;
-        this.mine = mine;
-        this.clients = clients;
-    }
 
     /** The server's handshake. The future fails if the server does not respond as the given node of this cluster. */
     public CompletableFuture<Handshake> ask(Member node, long timeoutNanos) {

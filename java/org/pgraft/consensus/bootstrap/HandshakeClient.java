@@ -25,19 +25,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Used by one thread at a time; blocks for about a second at most.
  */
-public final class HandshakeClient {
+public record HandshakeClient(int self, UUID cluster, PeerClients clients) {
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeClient.class);
     private static final long CALL_NANOS = TimeUnit.MILLISECONDS.toNanos(1000);
-
-    private final int self;
-    private final UUID cluster;
-    private final PeerClients clients;
-
-    public HandshakeClient(int self, UUID cluster, PeerClients clients) {
-        this.self = self;
-        this.cluster = cluster;
-        this.clients = clients;
-    }
 
     /**
      * Performs handshakes with several members at once.

@@ -16,18 +16,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe. A new directory is written to disk before the response is sent.
  */
-public final class HandshakeServer {
+public record HandshakeServer(int self, IdentityFiles identity, JoinVerifier joinVerifier) {
     private static final Logger LOG = LoggerFactory.getLogger(HandshakeServer.class);
-
-    private final int self;
-    private final IdentityFiles identity;
-    private final JoinVerifier joinVerifier;
-
-    public HandshakeServer(int self, IdentityFiles identity, JoinVerifier joinVerifier) {
-        this.self = self;
-        this.identity = identity;
-        this.joinVerifier = joinVerifier;
-    }
 
     /**
      * @param from the requesting node

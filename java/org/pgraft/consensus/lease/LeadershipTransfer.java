@@ -20,27 +20,14 @@ import org.slf4j.LoggerFactory;
  * new leader does not have to wait until the lease expires.
  *
  * <p>Stateless and thread-safe, never blocks.
+ *
+ * @param maxTransferNanos how long a transfer may take; there is no leader during that time
  */
-public final class LeadershipTransfer {
+public record LeadershipTransfer(
+        int self, RaftGroup raft, LeaderLease lease, Supplier<List<MemberStatus>> members, long maxTransferNanos) {
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
     private static final int ANY_MEMBER = 0;
     private static final long STEP_DOWN_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    private final int self;
-    private final RaftGroup raft;
-    private final LeaderLease lease;
-    private final Supplier<List<MemberStatus>> members;
-    private final long maxTransferNanos;
-
-    /** @param maxTransferNanos how long a transfer may take; there is no leader during that time */
-    public LeadershipTransfer(
-            int self, RaftGroup raft, LeaderLease lease, Supplier<List<MemberStatus>> members, long maxTransferNanos) {
-        this.self = self;
-        this.raft = raft;
-        this.lease = lease;
-        this.members = members;
-        this.maxTransferNanos = maxTransferNanos;
-    }
 
     /**
      * Transfers leadership to a reachable member.

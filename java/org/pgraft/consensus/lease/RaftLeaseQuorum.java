@@ -35,51 +35,25 @@ import org.slf4j.LoggerFactory;
  * contains the term of the member and the id of its directory.
  *
  * <p>Most methods are called with the monitor of {@link LeaderLease} held, so nothing blocks.
+ *
+ * @param log appends an entry of the engine as the Raft leader, with or without the lease
+ * @param requests sends lease requests
  */
-public final class RaftLeaseQuorum implements LeaseQuorum {
+public record RaftLeaseQuorum(
+        int self,
+        UUID cluster,
+        RaftGroup raft,
+        PeerClients clients,
+        Supplier<Optional<Store>> store,
+        Function<Request, CompletableFuture<ByteBuffer>> log,
+        LogStall stall,
+        BootClock clock,
+        PeerStatusTable statusTable,
+        LeaseVoter leaseVoter,
+        Executor requests)
+        implements LeaseQuorum {
     private static final Logger LOG = LoggerFactory.getLogger(RaftLeaseQuorum.class);
     private static final long ANNOUNCEMENT_NANOS = TimeUnit.SECONDS.toNanos(1);
-
-    private final int self;
-    private final UUID cluster;
-    private final RaftGroup raft;
-    private final PeerClients clients;
-    private final Supplier<Optional<Store>> store;
-    private final Function<Request, CompletableFuture<ByteBuffer>> log;
-    private final LogStall stall;
-    private final BootClock clock;
-    private final PeerStatusTable statusTable;
-    private final LeaseVoter leaseVoter;
-    private final Executor requests;
-
-    /**
-     * @param log appends an entry of the engine as the Raft leader, with or without the lease
-     * @param requests sends lease requests
-     */
-    public RaftLeaseQuorum(
-            int self,
-            UUID cluster,
-            RaftGroup raft,
-            PeerClients clients,
-            Supplier<Optional<Store>> store,
-            Function<Request, CompletableFuture<ByteBuffer>> log,
-            LogStall stall,
-            BootClock clock,
-            PeerStatusTable statusTable,
-            LeaseVoter leaseVoter,
-            Executor requests) {
-        this.self = self;
-        this.cluster = cluster;
-        this.raft = raft;
-        this.clients = clients;
-        this.store = store;
-        this.log = log;
-        this.stall = stall;
-        this.clock = clock;
-        this.statusTable = statusTable;
-        this.leaseVoter = leaseVoter;
-        this.requests = requests;
-    }
 
     @Override
     public long readyTerm() {

@@ -26,23 +26,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Immutable, never blocks.
  */
-public final class JoinRequest {
+public record JoinRequest(int self, UUID cluster, String clusterId, PeerClients clients) {
     private static final Logger LOG = LoggerFactory.getLogger(JoinRequest.class);
 
     /** Time for a server that is just starting to open its port. */
     private static final long STARTUP_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private final int self;
-    private final UUID cluster;
-    private final String clusterId;
-    private final PeerClients clients;
-
-    public JoinRequest(int self, UUID cluster, String clusterId, PeerClients clients) {
-        this.self = self;
-        this.cluster = cluster;
-        this.clusterId = clusterId;
-        this.clients = clients;
-    }
 
     /**
      * The response of the new node. Exactly one component is set.

@@ -25,32 +25,19 @@ import org.pgraft.store.MemberRecord;
  * Prepares a new node for its addition: identifies its server, asks it to join, and registers it in the member table.
  *
  * <p>Immutable, never blocks.
+ *
+ * @param table the member table
  */
-public final class NodeJoin {
+public record NodeJoin(
+        JoinRequest joinRequest,
+        DirectoryProbe probe,
+        IntFunction<Optional<MemberRecord>> table,
+        Log log,
+        BootClock clock) {
     /** Appends an entry of the engine and waits for its result. */
     @FunctionalInterface
     public interface Log {
         CompletableFuture<ByteBuffer> append(Request request, long timeoutNanos);
-    }
-
-    private final JoinRequest joinRequest;
-    private final DirectoryProbe probe;
-    private final IntFunction<Optional<MemberRecord>> table;
-    private final Log log;
-    private final BootClock clock;
-
-    /** @param table the member table */
-    public NodeJoin(
-            JoinRequest joinRequest,
-            DirectoryProbe probe,
-            IntFunction<Optional<MemberRecord>> table,
-            Log log,
-            BootClock clock) {
-        this.joinRequest = joinRequest;
-        this.probe = probe;
-        this.table = table;
-        this.log = log;
-        this.clock = clock;
     }
 
     /**

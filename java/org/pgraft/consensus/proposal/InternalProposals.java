@@ -18,20 +18,11 @@ import org.pgraft.node.protocol.Responses;
  * succeed even if its batches are stuck, but use the same batch identities.
  *
  * <p>Thread-safe, never blocks.
+ *
+ * @param callbacks runs what depends on the responses. This may block.
  */
-public final class InternalProposals {
+public record InternalProposals(Batches batches, RaftGroup raft, Executor callbacks) {
     private static final long LEADER_NANOS = TimeUnit.SECONDS.toNanos(5);
-
-    private final Batches batches;
-    private final RaftGroup raft;
-    private final Executor callbacks;
-
-    /** @param callbacks runs what depends on the responses. This may block. */
-    public InternalProposals(Batches batches, RaftGroup raft, Executor callbacks) {
-        this.batches = batches;
-        this.raft = raft;
-        this.callbacks = callbacks;
-    }
 
     /** Appends to the log of this node, which must be the Raft leader, with or without the lease. */
     public CompletableFuture<ByteBuffer> appendAsLeader(Request request) {

@@ -20,7 +20,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe, never blocks. Retries run on the given scheduler.
  */
-public final class LeaderClient {
+public record LeaderClient(
+        LeaderLog log, LeaderLease lease, BootClock clock, ScheduledExecutorService scheduler, Here local) {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderClient.class);
     private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -28,21 +29,6 @@ public final class LeaderClient {
     @FunctionalInterface
     public interface Here {
         CompletableFuture<PeerMessage.Answer> execute(ByteBuffer request, long timeoutNanos);
-    }
-
-    private final LeaderLog log;
-    private final LeaderLease lease;
-    private final BootClock clock;
-    private final ScheduledExecutorService scheduler;
-    private final Here local;
-
-    public LeaderClient(
-            LeaderLog log, LeaderLease lease, BootClock clock, ScheduledExecutorService scheduler, Here local) {
-        this.log = log;
-        this.lease = lease;
-        this.clock = clock;
-        this.scheduler = scheduler;
-        this.local = local;
     }
 
     /**

@@ -30,27 +30,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe, never blocks.
  */
-public final class LeaderLog implements ProposalQueue.Leader {
+public record LeaderLog(
+        int self, UUID cluster, RaftGroup raft, LeaderLease lease, PeerClients clients, BootClock clock)
+        implements ProposalQueue.Leader {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLog.class);
 
     /** Maximum duration of an attempt, so that a request reaches the next leader if the current one hangs. */
     static final long ATTEMPT_NANOS = TimeUnit.SECONDS.toNanos(2);
-
-    private final int self;
-    private final UUID cluster;
-    private final RaftGroup raft;
-    private final LeaderLease lease;
-    private final PeerClients clients;
-    private final BootClock clock;
-
-    public LeaderLog(int self, UUID cluster, RaftGroup raft, LeaderLease lease, PeerClients clients, BootClock clock) {
-        this.self = self;
-        this.cluster = cluster;
-        this.raft = raft;
-        this.lease = lease;
-        this.clients = clients;
-        this.clock = clock;
-    }
 
     @Override
     public CompletableFuture<ProposalResult> append(Batch batch, long timeoutNanos) {

@@ -23,25 +23,14 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <p>As thread-safe as the wrapped object. Called on the threads that send the log, and on those that receive the
  * responses.
+ *
+ * @param replied called after each reply
+ * @param dueIndex see {@link CommitNotifier#dueIndex}
+ * @param currentTerm the current term of this node
  */
-final class CommitNotifyingLeaderState implements LeaderState {
-    private final LeaderState leader;
-    private final Consumer<LogAppender> replied;
-    private final LongSupplier dueIndex;
-    private final LongSupplier currentTerm;
-
-    /**
-     * @param replied called after each reply
-     * @param dueIndex see {@link CommitNotifier#dueIndex}
-     * @param currentTerm the current term of this node
-     */
-    CommitNotifyingLeaderState(
-            LeaderState leader, Consumer<LogAppender> replied, LongSupplier dueIndex, LongSupplier currentTerm) {
-        this.leader = leader;
-        this.replied = replied;
-        this.dueIndex = dueIndex;
-        this.currentTerm = currentTerm;
-    }
+record CommitNotifyingLeaderState(
+        LeaderState leader, Consumer<LogAppender> replied, LongSupplier dueIndex, LongSupplier currentTerm)
+        implements LeaderState {
 
     @Override
     public void onAppendEntriesReply(LogAppender appender, AppendEntriesReplyProto reply) {

@@ -33,29 +33,16 @@ import org.slf4j.LoggerFactory;
  * timeout. Then this node votes for others, and its {@link ElectionTimer} starts an election soon.
  *
  * <p>Thread-safe.
+ *
+ * @param group this node's Raft group; empty if there is none
+ * @param silenceMillis how long a leader must be silent before this node votes for another one
+ * @param ended called when the process of the leader has ended
  */
-final class LeaderProcess {
+record LeaderProcess(
+        Supplier<Optional<RaftServer.Division>> group, MovedMembers moved, long silenceMillis, Runnable ended) {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderProcess.class);
     private static final int CONNECT_MILLIS = 500;
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-    private final Supplier<Optional<RaftServer.Division>> group;
-    private final long silenceMillis;
-    private final Runnable ended;
-    private final MovedMembers moved;
-
-    /**
-     * @param group this node's Raft group; empty if there is none
-     * @param silenceMillis how long a leader must be silent before this node votes for another one
-     * @param ended called when the process of the leader has ended
-     */
-    LeaderProcess(
-            Supplier<Optional<RaftServer.Division>> group, MovedMembers moved, long silenceMillis, Runnable ended) {
-        this.moved = moved;
-        this.group = group;
-        this.silenceMillis = silenceMillis;
-        this.ended = ended;
-    }
 
     /**
      * Called when a connection of a leader has ended. Blocks until a new one is established or refused, and the log is

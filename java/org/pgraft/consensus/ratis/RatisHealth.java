@@ -11,18 +11,9 @@ import org.pgraft.consensus.ratis.storage.TermCheck;
 import org.pgraft.node.runtime.EngineException;
 
 /** Finds out whether the threads of Ratis and its files still work. */
-final class RatisHealth implements RaftHealth {
-    private final RatisServer server;
-    private final RatisStateMachine stateMachine;
-    private final NewMemberVotes newMemberVotes;
-    private final TermCheck terms;
-
-    RatisHealth(RatisServer server, RatisStateMachine stateMachine, NewMemberVotes newMemberVotes, TermCheck terms) {
-        this.server = server;
-        this.stateMachine = stateMachine;
-        this.newMemberVotes = newMemberVotes;
-        this.terms = terms;
-    }
+record RatisHealth(
+        RatisServer server, RatisStateMachine stateMachine, NewMemberVotes newMemberVotes, TermCheck terms)
+        implements RaftHealth {
 
     @Override
     public long processedIndex() {

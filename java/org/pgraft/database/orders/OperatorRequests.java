@@ -36,13 +36,13 @@ import org.pgraft.node.settings.FailoverSettings;
  * Decides whether the leader carries out what an operator orders, and chooses the server if the operator does not.
  *
  * <p>Immutable; any thread.
+ *
+ * @param names the names of the nodes
+ * @param noPrimary explains why there is no primary, for the detail of an error
  */
-public final class OperatorRequests {
+public record OperatorRequests(
+        Rules rules, IntFunction<String> names, BiFunction<FailoverState, Cluster, Obstacle> noPrimary) {
     private static final String SEE_STATUS = "See pgraft status, or SELECT * FROM pgraft.failover_status.";
-
-    private final Rules rules;
-    private final IntFunction<String> names;
-    private final BiFunction<FailoverState, Cluster, Obstacle> noPrimary;
 
     /**
      * An accepted order.
@@ -55,17 +55,6 @@ public final class OperatorRequests {
         public Accepted(Orders orders, int node) {
             this(orders, node, "");
         }
-    }
-
-    /**
-     * @param names the names of the nodes
-     * @param noPrimary explains why there is no primary, for the detail of an error
-     */
-    public OperatorRequests(
-            Rules rules, IntFunction<String> names, BiFunction<FailoverState, Cluster, Obstacle> noPrimary) {
-        this.rules = rules;
-        this.names = names;
-        this.noPrimary = noPrimary;
     }
 
     /**

@@ -22,32 +22,17 @@ import org.slf4j.LoggerFactory;
  * node holds the leader lease.
  *
  * <p>Thread-safe; does not block.
+ *
+ * @param slow may block on the disk
  */
-final class InitRequestHandler {
+record InitRequestHandler(
+        RaftGroup raft,
+        ClusterInit clusterInit,
+        ExistingCluster existing,
+        BooleanSupplier holdsLease,
+        ConditionWaiter waiter,
+        Executor slow) {
     private static final Logger LOG = LoggerFactory.getLogger(InitRequestHandler.class);
-
-    private final RaftGroup raft;
-    private final ClusterInit clusterInit;
-    private final ExistingCluster existing;
-    private final BooleanSupplier holdsLease;
-    private final ConditionWaiter waiter;
-    private final Executor slow;
-
-    /** @param slow may block on the disk */
-    InitRequestHandler(
-            RaftGroup raft,
-            ClusterInit clusterInit,
-            ExistingCluster existing,
-            BooleanSupplier holdsLease,
-            ConditionWaiter waiter,
-            Executor slow) {
-        this.raft = raft;
-        this.clusterInit = clusterInit;
-        this.existing = existing;
-        this.holdsLease = holdsLease;
-        this.waiter = waiter;
-        this.slow = slow;
-    }
 
     /** Why this node cannot serve requests while it is not a member of a cluster. */
     Failure notMember() {

@@ -28,43 +28,25 @@ import org.pgraft.store.Store;
  * does a new leader if the request is about the PostgreSQL servers, and they have not reported yet.
  *
  * <p>Thread-safe, stateless. Reads run on the caller's thread, which is never one of Ratis' threads.
+ *
+ * @param leader knows whether this node holds the leader lease
  */
-final class LeaderRequestHandler implements LeaderClient.Here {
+record LeaderRequestHandler(
+        Supplier<Optional<Store>> store,
+        AppliedIndex applied,
+        MemberView members,
+        Membership membership,
+        Lessor lessor,
+        FailoverService failover,
+        OperatorRequestHandler operators,
+        LeaderLog leader)
+        implements LeaderClient.Here {
     private static final Set<Op> ABOUT_SERVERS = Set.of(
             Op.Leader.FAILOVER_STATUS,
             Op.Membership.FAILOVER_ORDER,
             Op.Membership.CUTOVER_ORDER,
             Op.Membership.REMOVE_NODE,
             Op.Membership.REPLACE_NODE);
-
-    private final Supplier<Optional<Store>> store;
-    private final AppliedIndex applied;
-    private final MemberView members;
-    private final Membership membership;
-    private final Lessor lessor;
-    private final FailoverService failover;
-    private final OperatorRequestHandler operators;
-    private final LeaderLog leader;
-
-    /** @param leader knows whether this node holds the leader lease */
-    LeaderRequestHandler(
-            Supplier<Optional<Store>> store,
-            AppliedIndex applied,
-            MemberView members,
-            Membership membership,
-            Lessor lessor,
-            FailoverService failover,
-            OperatorRequestHandler operators,
-            LeaderLog leader) {
-        this.store = store;
-        this.applied = applied;
-        this.members = members;
-        this.membership = membership;
-        this.lessor = lessor;
-        this.failover = failover;
-        this.operators = operators;
-        this.leader = leader;
-    }
 
     @Override
     public CompletableFuture<Answer> execute(ByteBuffer bytes, long timeoutNanos) {

@@ -19,35 +19,20 @@ import org.pgraft.store.Store;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads this node's log and store for administrators. Thread-safe; does not block the caller. */
-final class LocalReads {
+/**
+ * Reads this node's log and store for administrators. Thread-safe; does not block the caller.
+ *
+ * @param slow may block on the disk
+ * @param notMember the error while no log or store is open
+ */
+record LocalReads(
+        RaftGroup raft,
+        AppliedIndex applied,
+        CurrentStore store,
+        ConditionWaiter waiter,
+        Executor slow,
+        Supplier<Failure> notMember) {
     private static final Logger LOG = LoggerFactory.getLogger(LocalReads.class);
-
-    private final RaftGroup raft;
-    private final AppliedIndex applied;
-    private final CurrentStore store;
-    private final ConditionWaiter waiter;
-    private final Executor slow;
-    private final Supplier<Failure> notMember;
-
-    /**
-     * @param slow may block on the disk
-     * @param notMember the error while no log or store is open
-     */
-    LocalReads(
-            RaftGroup raft,
-            AppliedIndex applied,
-            CurrentStore store,
-            ConditionWaiter waiter,
-            Executor slow,
-            Supplier<Failure> notMember) {
-        this.raft = raft;
-        this.applied = applied;
-        this.store = store;
-        this.waiter = waiter;
-        this.slow = slow;
-        this.notMember = notMember;
-    }
 
     /** Waits until a log index is committed or applied here. */
     CompletableFuture<ByteBuffer> await(AdminRequest.LogWait request, long deadlineNanos) {

@@ -22,54 +22,27 @@ import org.slf4j.LoggerFactory;
  * sessions. They also report a slow disk.
  *
  * <p>Runs on the engine's thread for slow work.
+ *
+ * @param running whether the engine still runs
+ * @param failed receives errors that must stop the engine
  */
-final class PeriodicTasks {
+record PeriodicTasks(
+        int self,
+        CurrentStore store,
+        AutoCompactor autoCompactor,
+        MemberRegistration memberRegistration,
+        RaftHealth health,
+        SlowDisks slowDisks,
+        ReadBarrier barrier,
+        BootClock clock,
+        ScheduledExecutorService slow,
+        BooleanSupplier running,
+        Consumer<Throwable> failed) {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTasks.class);
     private static final long INTERVAL_MILLIS = 1000;
     private static final long READERS_MILLIS = 60_000;
     private static final long TRANSFERS_MILLIS = 30_000;
     private static final long CATCH_UP_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-    private final int self;
-    private final CurrentStore store;
-    private final AutoCompactor autoCompactor;
-    private final MemberRegistration memberRegistration;
-    private final RaftHealth health;
-    private final SlowDisks slowDisks;
-    private final ReadBarrier barrier;
-    private final BootClock clock;
-    private final ScheduledExecutorService slow;
-    private final BooleanSupplier running;
-    private final Consumer<Throwable> failed;
-
-    /**
-     * @param running whether the engine still runs
-     * @param failed receives errors that must stop the engine
-     */
-    PeriodicTasks(
-            int self,
-            CurrentStore store,
-            AutoCompactor autoCompactor,
-            MemberRegistration memberRegistration,
-            RaftHealth health,
-            SlowDisks slowDisks,
-            ReadBarrier barrier,
-            BootClock clock,
-            ScheduledExecutorService slow,
-            BooleanSupplier running,
-            Consumer<Throwable> failed) {
-        this.self = self;
-        this.store = store;
-        this.autoCompactor = autoCompactor;
-        this.memberRegistration = memberRegistration;
-        this.health = health;
-        this.slowDisks = slowDisks;
-        this.barrier = barrier;
-        this.clock = clock;
-        this.slow = slow;
-        this.running = running;
-        this.failed = failed;
-    }
 
     void begin() {
         showStore();

@@ -15,18 +15,7 @@ import org.pgraft.node.runtime.Errors;
  *
  * <p>Thread-safe; does not block.
  */
-final class ReadBarrier {
-    private final LeaderClient leader;
-    private final AppliedIndex applied;
-    private final CurrentStore store;
-    private final ConditionWaiter waiter;
-
-    ReadBarrier(LeaderClient leader, AppliedIndex applied, CurrentStore store, ConditionWaiter waiter) {
-        this.leader = leader;
-        this.applied = applied;
-        this.store = store;
-        this.waiter = waiter;
-    }
+record ReadBarrier(LeaderClient leader, AppliedIndex applied, CurrentStore store, ConditionWaiter waiter) {
 
     /**
      * The leader's response to {@link Request.Barrier}, once this node has applied as much; an error after the

@@ -34,24 +34,23 @@ import org.pgraft.store.Store;
  *
  * <p>Thread-safe, stateless, does not block. Every response completes normally.
  */
-final class RequestRouter {
+record RequestRouter(
+        RaftGroup raft,
+        CurrentStore store,
+        ProposalQueue proposals,
+        LeaderClient leader,
+        OperatorRequestHandler operators,
+        ReadBarrier barrier,
+        InitRequestHandler init,
+        BackupRequestHandler backups,
+        LocalReads reads,
+        SelfTest selfTest,
+        CredentialExchange credentials,
+        ConfigRequests config,
+        RequestCounters counters) {
     /** The operations of a node that is not a member of a cluster. */
     private static final Set<Op> WITHOUT_CLUSTER =
             Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY, Op.Local.CHECK_PORT);
-
-    private final RaftGroup raft;
-    private final CurrentStore store;
-    private final ProposalQueue proposals;
-    private final LeaderClient leader;
-    private final OperatorRequestHandler operators;
-    private final ReadBarrier barrier;
-    private final InitRequestHandler init;
-    private final BackupRequestHandler backups;
-    private final LocalReads reads;
-    private final SelfTest selfTest;
-    private final CredentialExchange credentials;
-    private final ConfigRequests config;
-    private final RequestCounters counters;
 
     /** Creates the handlers of the requests that this node carries out itself. */
     static RequestRouter create(
@@ -91,35 +90,6 @@ final class RequestRouter {
                 credentials,
                 config,
                 access.requestCounters());
-    }
-
-    private RequestRouter(
-            RaftGroup raft,
-            CurrentStore store,
-            ProposalQueue proposals,
-            LeaderClient leader,
-            OperatorRequestHandler operators,
-            ReadBarrier barrier,
-            InitRequestHandler init,
-            BackupRequestHandler backups,
-            LocalReads reads,
-            SelfTest selfTest,
-            CredentialExchange credentials,
-            ConfigRequests config,
-            RequestCounters counters) {
-        this.raft = raft;
-        this.store = store;
-        this.proposals = proposals;
-        this.leader = leader;
-        this.operators = operators;
-        this.barrier = barrier;
-        this.init = init;
-        this.backups = backups;
-        this.reads = reads;
-        this.selfTest = selfTest;
-        this.credentials = credentials;
-        this.config = config;
-        this.counters = counters;
     }
 
     CompletableFuture<ByteBuffer> submit(ByteBuffer bytes, long deadlineNanos) {

@@ -21,18 +21,7 @@ import org.pgraft.store.Store;
  *
  * <p>The file is written on the given executor; nothing else blocks.
  */
-final class SelfTest {
-    private final Path directory;
-    private final Supplier<Optional<Store>> store;
-    private final LeaderClient leader;
-    private final Executor slow;
-
-    SelfTest(Path directory, Supplier<Optional<Store>> store, LeaderClient leader, Executor slow) {
-        this.directory = directory;
-        this.store = store;
-        this.leader = leader;
-        this.slow = slow;
-    }
+record SelfTest(Path directory, Supplier<Optional<Store>> store, LeaderClient leader, Executor slow) {
 
     /** The response: 1 if all checks passed (1 byte), and a report as text. */
     CompletableFuture<ByteBuffer> run(long deadlineNanos) {

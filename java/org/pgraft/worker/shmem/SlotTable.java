@@ -17,8 +17,10 @@ import org.pgraft.worker.shmem.Headers.PgraftSlotState;
  *
  * <p>Threads: the worker's main thread calls {@link #takeReady}. Threads of the engine write the responses, each to a
  * different slot. There are no locks.
+ *
+ * @param wakeSession wakes the session with an index in PostgreSQL's process array
  */
-public final class SlotTable {
+public record SlotTable(SharedMemory memory, SharedLayout layout, IntConsumer wakeSession) {
     /** Carries out requests. */
     @FunctionalInterface
     public interface Handler {
@@ -37,17 +39,6 @@ public final class SlotTable {
     private static final int UNATTENDED = PgraftSlotState.UNATTENDED.ordinal();
     private static final int FREE = PgraftSlotState.FREE.ordinal();
     private static final long STATE_MASK = 0xFF;
-
-    private final SharedMemory memory;
-    private final SharedLayout layout;
-    private final IntConsumer wakeSession;
-
-    /** @param wakeSession wakes the session with an index in PostgreSQL's process array */
-    public SlotTable(SharedMemory memory, SharedLayout layout, IntConsumer wakeSession) {
-        this.memory = memory;
-        this.layout = layout;
-        this.wakeSession = wakeSession;
-    }
 
     /** Takes all new requests and passes them to the handler. */
     public void takeReady(Handler handler) {

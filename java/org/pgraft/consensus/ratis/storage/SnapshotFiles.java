@@ -34,24 +34,13 @@ import org.slf4j.LoggerFactory;
  * Ratis keeps the old file after a failed write and skips only the unreadable snapshot.
  *
  * <p>Snapshots are written on the given executor, one at a time.
+ *
+ * @param scratch directory for incomplete snapshots, on the same file system as the storage of Ratis
+ * @param executor writes the snapshots; may be busy for a long time
  */
-public final class SnapshotFiles {
+public record SnapshotFiles(Path scratch, DirectorySync sync, Executor executor) {
     private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
     private static final String INCOMPLETE = "unfinished";
-
-    private final Path scratch;
-    private final DirectorySync sync;
-    private final Executor executor;
-
-    /**
-     * @param scratch directory for incomplete snapshots, on the same file system as the storage of Ratis
-     * @param executor writes the snapshots; may be busy for a long time
-     */
-    public SnapshotFiles(Path scratch, DirectorySync sync, Executor executor) {
-        this.scratch = scratch;
-        this.sync = sync;
-        this.executor = executor;
-    }
 
     /**
      * Checks the snapshots before Ratis reads them. Renames snapshots without a checksum, because they are incomplete.
