@@ -318,7 +318,6 @@ submit(StringInfo request, int64 deadline, PgraftSlotState state)
 	slot->large = -1;
 	slot->in_large = 0;
 	slot->deadline_ns = deadline;
-	slot->submitted_ns = pgraft_boottime();
 	if (request->len > PGRAFT_SLOT_DATA_SIZE || (call.flags & PGRAFT_CALL_LARGE) != 0)
 		claim_large();
 	if (request->len > PGRAFT_SLOT_DATA_SIZE)

@@ -66,8 +66,7 @@ typedef struct PgraftSlot
 	int32 large; /* number of its large buffer, -1: none */
 	int32 in_large;
 	int64 deadline_ns; /* BOOTTIME at which the session stops waiting */
-	int64 submitted_ns;
-	int64 reserved[2]; /* a slot fills two pages of memory */
+	int64 reserved[3]; /* a slot fills two pages of memory */
 	char data[PGRAFT_SLOT_DATA_SIZE];
 } PgraftSlot;
 

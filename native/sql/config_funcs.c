@@ -18,6 +18,7 @@
 
 #include "shmem/request.h"
 #include "shmem/text.h"
+#include "sql/arguments.h"
 #include "sql/named_rows.h"
 
 PG_FUNCTION_INFO_V1(pgraft_config_set);
@@ -104,15 +105,6 @@ text_argument(FunctionCallInfo fcinfo, int number, const char *name)
 	return text_to_cstring(PG_GETARG_TEXT_PP(number));
 }
 
-static int64
-version_argument(FunctionCallInfo fcinfo, int number, const char *name)
-{
-	pgraft_not_null(fcinfo, number, name);
-	if (PG_GETARG_INT64(number) < 0)
-		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("%s must not be negative", name)));
-	return PG_GETARG_INT64(number);
-}
-
 Datum
 pgraft_config_set(PG_FUNCTION_ARGS)
 {
@@ -135,7 +127,7 @@ pgraft_config_reset(PG_FUNCTION_ARGS)
 Datum
 pgraft_config_revert(PG_FUNCTION_ARGS)
 {
-	return send_change(begin_change(version_argument(fcinfo, 0, "version"), NO_VERSION, 0));
+	return send_change(begin_change(pgraft_position_argument(fcinfo, 0, "version", NULL), NO_VERSION, 0));
 }
 
 PGRAFT_NORETURN static void
@@ -168,7 +160,7 @@ scalar_text(const JsonbValue *value)
 Datum
 pgraft_config_set_many(PG_FUNCTION_ARGS)
 {
-	int64 expected = PG_ARGISNULL(1) ? NO_VERSION : version_argument(fcinfo, 1, "if_version");
+	int64 expected = PG_ARGISNULL(1) ? NO_VERSION : pgraft_position_argument(fcinfo, 1, "if_version", NULL);
 	Jsonb *settings;
 	JsonbIterator *iterator;
 	JsonbValue name;

@@ -20,6 +20,7 @@
 #include "replication/walreceiver.h"
 
 #include "failover/wal/replay.h"
+#include "failover/wal/slots.h"
 #include "failover/wal/unused_slots.h"
 #include "shmem/shared.h"
 
@@ -42,20 +43,11 @@ age_of(TransactionId xid, TransactionId next)
 static bool
 is_unused(const ReplicationSlot *slot)
 {
-#if PG_VERSION_NUM >= 190000
-	bool active = slot->active_proc != INVALID_PROC_NUMBER;
-#else
-	bool active = slot->active_pid != 0;
-#endif
-
 #if PG_VERSION_NUM >= 170000
-	active |= slot->data.synced && RecoveryInProgress();
+	if (slot->data.synced && RecoveryInProgress())
+		return false;
 #endif
-#if PG_VERSION_NUM >= 160000
-	return !active && slot->data.invalidated == RS_INVAL_NONE;
-#else
-	return !active && slot->data.invalidated_at == InvalidXLogRecPtr;
-#endif
+	return pgraft_slot_user(slot) == 0 && !pgraft_slot_is_invalid(slot);
 }
 
 /*
