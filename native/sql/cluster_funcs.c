@@ -97,38 +97,36 @@ pgraft_init(PG_FUNCTION_ARGS)
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
 }
 
-/* Returns a node's address; its port is the next argument. */
-static PgraftBytes
-address_argument(FunctionCallInfo fcinfo, int number, int32 *port)
+/* Ends the request with the address in this argument and the port in the next one, and sends it. */
+static Datum
+call_with_address(FunctionCallInfo fcinfo, int number, const char *function, StringInfo request)
 {
 	PgraftBytes address = pgraft_value_argument(fcinfo, number, PGRAFT_TEXT, "address");
+	int32 port;
 
 	if (address.len == 0 || address.len > HOST_MAX)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE),
 						errmsg("address must be between 1 and %d bytes long", HOST_MAX),
 						errhint("Use the host name or IP address at which the other members reach the node.")));
 	pgraft_not_null(fcinfo, number + 1, "port");
-	*port = PG_GETARG_INT32(number + 1);
-	if (*port < 1 || *port > 65535)
+	port = PG_GETARG_INT32(number + 1);
+	if (port < 1 || port > 65535)
 		ereport(ERROR, (errcode(ERRCODE_INVALID_PARAMETER_VALUE), errmsg("port must be between 1 and 65535"),
 						errhint("Use the node's \"pgraft.port\", not its PostgreSQL port.")));
-	return address;
+	pgraft_prevent_write(function);
+	pgraft_wire_put_bytes(request, address);
+	pq_sendint32(request, (uint32) port);
+	PG_RETURN_BOOL(pgraft_call_bool(request, PGRAFT_CALL_WRITE));
 }
 
 static Datum
 add_member(FunctionCallInfo fcinfo, const char *function, int opcode)
 {
 	StringInfoData request;
-	int32 node = node_argument(fcinfo, 0, "node_id", 1);
-	int32 port;
-	PgraftBytes address = address_argument(fcinfo, 1, &port);
 
-	pgraft_prevent_write(function);
 	pgraft_wire_begin(&request, opcode);
-	pq_sendint32(&request, (uint32) node);
-	pgraft_wire_put_bytes(&request, address);
-	pq_sendint32(&request, (uint32) port);
-	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
+	pq_sendint32(&request, (uint32) node_argument(fcinfo, 0, "node_id", 1));
+	return call_with_address(fcinfo, 1, function, &request);
 }
 
 Datum
@@ -158,17 +156,11 @@ static Datum
 replace_node(FunctionCallInfo fcinfo, int32 old_node)
 {
 	StringInfoData request;
-	int32 new_node = node_argument(fcinfo, 1, "new_id", 1);
-	int32 port;
-	PgraftBytes address = address_argument(fcinfo, 2, &port);
 
-	pgraft_prevent_write("pgraft_replace_node()");
 	pgraft_wire_begin(&request, PGRAFT_OP_REPLACE_NODE);
 	pq_sendint32(&request, (uint32) old_node);
-	pq_sendint32(&request, (uint32) new_node);
-	pgraft_wire_put_bytes(&request, address);
-	pq_sendint32(&request, (uint32) port);
-	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
+	pq_sendint32(&request, (uint32) node_argument(fcinfo, 1, "new_id", 1));
+	return call_with_address(fcinfo, 2, "pgraft_replace_node()", &request);
 }
 
 Datum
