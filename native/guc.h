@@ -41,4 +41,11 @@ extern const char *pgraft_data_directory(void);
 extern struct config_generic **pgraft_all_settings(int *count);
 extern struct config_generic *pgraft_setting(const char *name);
 
+/* The part of a setting that depends on its type: bool, int or enum. */
+#if PG_VERSION_NUM >= 190000
+#define PGRAFT_SETTING(type, name) (&pgraft_setting(name)->_##type)
+#else
+#define PGRAFT_SETTING(type, name) ((struct config_##type *) pgraft_setting(name))
+#endif
+
 #endif /* PGRAFT_GUC_H */

@@ -66,11 +66,7 @@ assign_isolation(int value, void *extra)
 void
 pgraft_isolation_install(void)
 {
-#if PG_VERSION_NUM >= 190000
-	struct config_enum *setting = &pgraft_setting("default_transaction_isolation")->_enum;
-#else
-	struct config_enum *setting = (struct config_enum *) pgraft_setting("default_transaction_isolation");
-#endif
+	struct config_enum *setting = PGRAFT_SETTING(enum, "default_transaction_isolation");
 
 	isolation = DefaultXactIsoLevel;
 	setting->variable = &isolation;

@@ -500,9 +500,5 @@ pgraft_sessions_install(void)
 	ClientAuthentication_hook = client_authentication;
 	previous_log_hook = emit_log_hook;
 	emit_log_hook = mark_unknown_name;
-#if PG_VERSION_NUM >= 190000
-	pgraft_setting("in_hot_standby")->_bool.show_hook = show_in_hot_standby;
-#else
-	((struct config_bool *) pgraft_setting("in_hot_standby"))->show_hook = show_in_hot_standby;
-#endif
+	PGRAFT_SETTING(bool, "in_hot_standby")->show_hook = show_in_hot_standby;
 }

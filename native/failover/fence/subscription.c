@@ -78,9 +78,5 @@ pgraft_subscription_uses(pid_t process)
 void
 pgraft_subscription_install(void)
 {
-#if PG_VERSION_NUM >= 190000
-	pgraft_setting("synchronous_commit")->_enum.check_hook = check_synchronous_commit;
-#else
-	((struct config_enum *) pgraft_setting("synchronous_commit"))->check_hook = check_synchronous_commit;
-#endif
+	PGRAFT_SETTING(enum, "synchronous_commit")->check_hook = check_synchronous_commit;
 }

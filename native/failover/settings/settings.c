@@ -171,9 +171,5 @@ int
 pgraft_settings_default_number(const char *name)
 {
 	Assert(pgraft_setting(name)->vartype == PGC_INT);
-#if PG_VERSION_NUM >= 190000
-	return pgraft_setting(name)->_int.boot_val;
-#else
-	return ((struct config_int *) pgraft_setting(name))->boot_val;
-#endif
+	return PGRAFT_SETTING(int, name)->boot_val;
 }
