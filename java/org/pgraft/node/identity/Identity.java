@@ -58,28 +58,43 @@ public record Identity(
     }
 
     Identity inRun(long begun) {
-        return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                begun,
-                member,
-                members,
-                peerDirectories,
-                removed,
-                generation,
-                version);
+        return withOwn(predecessor, begun, member);
     }
 
     Identity asMember(Optional<UUID> replaced) {
+        return withOwn(replaced.or(() -> predecessor), run, true);
+    }
+
+    Identity withMembers(Map<Integer, String> current) {
+        return withOthers(current, peerDirectories, removed);
+    }
+
+    Identity in(ClusterGeneration changed) {
+        return withCluster(changed, version);
+    }
+
+    Identity in(Version raised) {
+        return withCluster(generation, raised);
+    }
+
+    Identity withRemoved(Map<Integer, UUID> all) {
+        return withOthers(members, peerDirectories, all);
+    }
+
+    Identity withPeerDirectory(int node, KnownDirectory known) {
+        final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
+        all.put(node, known);
+        return withOthers(members, all, removed);
+    }
+
+    private Identity withOwn(Optional<UUID> replaced, long begun, boolean joined) {
         return new Identity(
                 clusterId,
                 nodeId,
                 directory,
-                replaced.or(() -> predecessor),
-                run,
-                true,
+                replaced,
+                begun,
+                joined,
                 members,
                 peerDirectories,
                 removed,
@@ -87,22 +102,13 @@ public record Identity(
                 version);
     }
 
-    Identity withMembers(Map<Integer, String> current) {
+    private Identity withOthers(
+            Map<Integer, String> current, Map<Integer, KnownDirectory> known, Map<Integer, UUID> left) {
         return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                run,
-                member,
-                current,
-                peerDirectories,
-                removed,
-                generation,
-                version);
+                clusterId, nodeId, directory, predecessor, run, member, current, known, left, generation, version);
     }
 
-    Identity in(ClusterGeneration changed) {
+    private Identity withCluster(ClusterGeneration changed, Version raised) {
         return new Identity(
                 clusterId,
                 nodeId,
@@ -114,43 +120,6 @@ public record Identity(
                 peerDirectories,
                 removed,
                 changed,
-                version);
-    }
-
-    Identity in(Version raised) {
-        return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                run,
-                member,
-                members,
-                peerDirectories,
-                removed,
-                generation,
                 raised);
-    }
-
-    Identity withRemoved(Map<Integer, UUID> all) {
-        return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                run,
-                member,
-                members,
-                peerDirectories,
-                all,
-                generation,
-                version);
-    }
-
-    Identity withPeerDirectory(int node, KnownDirectory known) {
-        final Map<Integer, KnownDirectory> all = new TreeMap<>(peerDirectories);
-        all.put(node, known);
-        return new Identity(
-                clusterId, nodeId, directory, predecessor, run, member, members, all, removed, generation, version);
     }
 }
