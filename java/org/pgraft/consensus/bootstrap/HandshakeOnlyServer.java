@@ -20,30 +20,14 @@ import org.pgraft.node.identity.PresentedDirectory;
  *
  * <p>One thread opens and closes it; the threads of the peer port handle messages.
  */
-public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver {
-    private final int self;
-    private final UUID cluster;
-    private final PeerPort port;
-    private final IdentityFiles identity;
-    private final JoinVerifier joinVerifier;
-    private final ExistingCluster existing;
-    private final HandshakeServer handshakeServer;
-
-    public HandshakeOnlyServer(
-            int self,
-            UUID cluster,
-            PeerPort port,
-            IdentityFiles identity,
-            JoinVerifier joinVerifier,
-            ExistingCluster existing) {
-        this.self = self;
-        this.cluster = cluster;
-        this.port = port;
-        this.identity = identity;
-        this.joinVerifier = joinVerifier;
-        this.existing = existing;
-        this.handshakeServer = new HandshakeServer(self, identity, joinVerifier);
-    }
+public record HandshakeOnlyServer(
+        int self,
+        UUID cluster,
+        PeerPort port,
+        IdentityFiles identity,
+        JoinVerifier joinVerifier,
+        ExistingCluster existing)
+        implements PeerMessageDecoder.Receiver {
 
     void open() throws IOException {
         port.serve(new PeerMessageDecoder(cluster, this));
@@ -57,7 +41,7 @@ public final class HandshakeOnlyServer implements PeerMessageDecoder.Receiver {
 
     @Override
     public Answer hello(int from, PresentedDirectory shown, boolean participates) {
-        return handshakeServer.answerWithoutLog(from, shown, participates);
+        return new HandshakeServer(self, identity, joinVerifier).answerWithoutLog(from, shown, participates);
     }
 
     @Override

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on the threads of the peer port. Stateless, without locks.
  */
-public final class PeerMessageDecoder implements PeerPort.Handler {
+public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements PeerPort.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessageDecoder.class);
 
     /** Handles the messages. The methods must not block, except to write to disk. */
@@ -88,14 +88,6 @@ public final class PeerMessageDecoder implements PeerPort.Handler {
         default CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
             return CompletableFuture.completedFuture(Answer.refused("it is starting"));
         }
-    }
-
-    private final UUID cluster;
-    private final Receiver receiver;
-
-    public PeerMessageDecoder(UUID cluster, Receiver receiver) {
-        this.cluster = cluster;
-        this.receiver = receiver;
     }
 
     @Override

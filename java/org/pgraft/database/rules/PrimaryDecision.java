@@ -27,8 +27,10 @@ import org.pgraft.shared.postgres.WalEnd;
  * Elects the primary. The Raft leader asks for the next change of the replicated state, and proposes it.
  *
  * <p>Immutable; any thread.
+ *
+ * @param afterShutdown whether another server is promoted after a normal shutdown of the primary
  */
-public final class PrimaryDecision {
+public record PrimaryDecision(Rules rules, boolean afterShutdown) {
     /** A primary that restarts twice within this time is replaced by another server if possible. */
     private static final long RELIABLE_MILLIS = 60_000;
 
@@ -43,9 +45,6 @@ public final class PrimaryDecision {
 
     /** Such a replacement no longer counts after this time. */
     private static final long UNUSABLE_MEMORY_MILLIS = 3_600_000;
-
-    private final Rules rules;
-    private final boolean afterShutdown;
 
     /**
      * What the leader knows about the servers.
@@ -71,12 +70,6 @@ public final class PrimaryDecision {
         private long ageMillis(Promotion promotion) {
             return ages.getOrDefault(promotion.epoch(), Long.MAX_VALUE);
         }
-    }
-
-    /** @param afterShutdown whether another server is promoted after a normal shutdown of the primary */
-    public PrimaryDecision(Rules rules, boolean afterShutdown) {
-        this.rules = rules;
-        this.afterShutdown = afterShutdown;
     }
 
     /** Returns a report as elections must see it; see {@link FlushedWal#check}. */

@@ -16,14 +16,12 @@ import org.pgraft.shared.postgres.WalEnd;
  *
  * <p>Immutable; any thread.
  */
-public final class PrimaryQuorum {
+public record PrimaryQuorum(Rules rules) {
     /** Any recorded quorum is safe. But the order of a set differs between JVMs, and simulations must be repeatable. */
     private static final Comparator<CommitQuorum> FIRST = Comparator.comparing(
                     (CommitQuorum quorum) -> -quorum.servers().size())
             .thenComparing(CommitQuorum::copies)
             .thenComparing(quorum -> new TreeSet<>(quorum.servers()).toString());
-
-    private final Rules rules;
 
     /**
      * The next step.
@@ -46,10 +44,6 @@ public final class PrimaryQuorum {
 
         /** There is no quorum yet. */
         public static final Counting NONE = new Counting(null, PENDING);
-    }
-
-    public PrimaryQuorum(Rules rules) {
-        this.rules = rules;
     }
 
     /**

@@ -10,12 +10,7 @@ import org.pgraft.database.rules.ServerReport.UserData;
  *
  * <p>Immutable; any thread.
  */
-public final class ServerDecision {
-    private final Rules rules;
-
-    public ServerDecision(Rules rules) {
-        this.rules = rules;
-    }
+public record ServerDecision(Rules rules) {
 
     /**
      * Returns what a server shall do.

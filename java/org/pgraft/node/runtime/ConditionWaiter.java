@@ -6,18 +6,13 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
-/** Waits until a condition holds or a deadline passes. Thread-safe; does not block a thread. */
-public final class ConditionWaiter {
+/**
+ * Waits until a condition holds or a deadline passes. Thread-safe; does not block a thread.
+ *
+ * @param scheduler evaluates the conditions
+ */
+public record ConditionWaiter(BootClock clock, ScheduledExecutorService scheduler) {
     private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
-
-    private final BootClock clock;
-    private final ScheduledExecutorService scheduler;
-
-    /** @param scheduler evaluates the conditions */
-    public ConditionWaiter(BootClock clock, ScheduledExecutorService scheduler) {
-        this.clock = clock;
-        this.scheduler = scheduler;
-    }
 
     /** Evaluates a condition every 10 ms. The result is false if the deadline passed first. */
     public CompletableFuture<Boolean> until(BooleanSupplier condition, long deadlineNanos) {

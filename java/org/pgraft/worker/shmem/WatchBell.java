@@ -8,19 +8,11 @@ import org.pgraft.worker.shmem.Headers.PgraftShared;
  * only reads one word.
  *
  * <p>Thread-safe. Called on the apply thread after each entry.
+ *
+ * @param memory the shared memory
+ * @param wakeWorker wakes the worker's main thread, which wakes the sessions
  */
-public final class WatchBell {
-    private final SharedMemory memory;
-    private final Runnable wakeWorker;
-
-    /**
-     * @param memory the shared memory
-     * @param wakeWorker wakes the worker's main thread, which wakes the sessions
-     */
-    public WatchBell(SharedMemory memory, Runnable wakeWorker) {
-        this.memory = memory;
-        this.wakeWorker = wakeWorker;
-    }
+public record WatchBell(SharedMemory memory, Runnable wakeWorker) {
 
     /** Called when a change of the store is visible to readers. */
     public void ring() {
