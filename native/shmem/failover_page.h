@@ -160,7 +160,7 @@ typedef enum PgraftUserData
 	PGRAFT_USER_DATA_PRESENT = 2
 } PgraftUserData;
 
-/* What it means if replay makes no progress from now on.  Java: org.pgraft.database.condition.Replay.Stall. */
+/* What it means if replay makes no progress from now on.  Java: org.pgraft.database.health.Replay.Stall. */
 typedef enum PgraftReplayStall
 {
 	PGRAFT_STALL_NONE = 0,	/* no complete record waits, or replay is paused or delayed */
@@ -240,7 +240,7 @@ typedef struct PgraftStandby
 	int64 heard_ns; /* BOOTTIME of its last reply */
 } PgraftStandby;
 
-/* See org.pgraft.database.requirements.LogicalSlots. */
+/* See org.pgraft.database.health.requirements.LogicalSlots. */
 typedef struct PgraftLogicalSlots
 {
 	int64 failover;

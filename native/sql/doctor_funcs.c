@@ -22,7 +22,8 @@
 
 PG_FUNCTION_INFO_V1(pgraft_doctor);
 
-#define CHECKS "SELECT code, 'the ' || translate(code, '_', ' '), seconds, query FROM pgraft_doctor_checks() WHERE applies"
+#define CHECKS \
+	"SELECT code, 'the ' || translate(code, '_', ' '), seconds, query FROM pgraft_doctor_checks() WHERE applies"
 
 static volatile sig_atomic_t timed_out = false;
 

@@ -213,7 +213,7 @@ pgraft_recover(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Asks the leader.  Returns rows; see org.pgraft.database.status.ServerStatus. */
+/* Asks the leader.  Returns rows; see org.pgraft.database.health.status.ServerStatus. */
 static List *
 read_servers(int flags)
 {

@@ -35,7 +35,8 @@ final class Router {
         file = new ClusterFile(state.resolve("cluster"), settings.setup());
         cluster = new KnownCluster(settings.servers(), settings.site(), file.read());
         // Names such as app1 and app2 have consecutive values, so their poolers read from different standbys.
-        routes = new Routes(cluster, settings.maxLag().toNanos(), settings.name().hashCode());
+        routes =
+                new Routes(cluster, settings.maxLag().toNanos(), settings.name().hashCode());
         writes = new PgBouncer("writes", settings.writePort(), state);
         reads = new PgBouncer("reads", settings.readPort(), state);
         sessionPort = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));

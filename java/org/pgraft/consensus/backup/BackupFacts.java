@@ -36,8 +36,8 @@ public record BackupFacts(
      */
     static BackupFacts decode(ByteBuffer bytes) throws PgraftException {
         final WireReader in = new WireReader(bytes, "backup header");
-        final BackupFacts facts = new BackupFacts(
-                in.text(), in.i32(), new LogPosition(in.i64(), in.i64()), in.i64(), in.i64(), in.i64());
+        final BackupFacts facts =
+                new BackupFacts(in.text(), in.i32(), new LogPosition(in.i64(), in.i64()), in.i64(), in.i64(), in.i64());
         in.end();
         return facts;
     }

@@ -30,8 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Thread-safe, never blocks.
  */
-public record LeaderLog(
-        int self, UUID cluster, RaftGroup raft, LeaderLease lease, PeerClients clients, BootClock clock)
+public record LeaderLog(int self, UUID cluster, RaftGroup raft, LeaderLease lease, PeerClients clients, BootClock clock)
         implements ProposalQueue.Leader {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderLog.class);
 

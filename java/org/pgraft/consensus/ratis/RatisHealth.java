@@ -11,8 +11,7 @@ import org.pgraft.consensus.ratis.storage.TermCheck;
 import org.pgraft.node.runtime.EngineException;
 
 /** Finds out whether the threads of Ratis and its files still work. */
-record RatisHealth(
-        RatisServer server, RatisStateMachine stateMachine, NewMemberVotes newMemberVotes, TermCheck terms)
+record RatisHealth(RatisServer server, RatisStateMachine stateMachine, NewMemberVotes newMemberVotes, TermCheck terms)
         implements RaftHealth {
 
     @Override

@@ -1,8 +1,8 @@
 package org.pgraft.database.cutover;
 
 import java.util.concurrent.CompletableFuture;
-import org.pgraft.database.condition.Condition;
 import org.pgraft.database.cutover.work.Result;
+import org.pgraft.database.health.Condition;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
 

@@ -213,8 +213,7 @@ public final class ArchiveSearch {
     }
 
     private boolean has(History history, long segment) throws IOException, InterruptedException {
-        return counts(history, segment)
-                && archive.ask(name(history, segment)).delivered();
+        return counts(history, segment) && archive.ask(name(history, segment)).delivered();
     }
 
     /**

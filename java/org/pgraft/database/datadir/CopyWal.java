@@ -87,7 +87,11 @@ final class CopyWal {
         if (!all.isEmpty()) {
             // The last record can begin in the file before the last one.
             final Path needed = all.get(Math.max(0, all.size() - 2));
-            advance(SourceServer.of(programs, primary), slot, needed.getFileName().toString(), Files.size(needed));
+            advance(
+                    SourceServer.of(programs, primary),
+                    slot,
+                    needed.getFileName().toString(),
+                    Files.size(needed));
         }
     }
 

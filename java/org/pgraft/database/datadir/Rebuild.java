@@ -2,7 +2,7 @@ package org.pgraft.database.datadir;
 
 import java.util.Optional;
 import java.util.OptionalLong;
-import org.pgraft.database.condition.Condition;
+import org.pgraft.database.health.Condition;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ReplacedFiles;

@@ -5,7 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.pgraft.database.condition.Condition;
+import org.pgraft.database.health.Condition;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.SlotName;
 import org.pgraft.database.rules.Desired;

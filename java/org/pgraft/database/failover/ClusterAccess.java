@@ -5,7 +5,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.pgraft.consensus.lease.LeaderLease;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.store.VersionedRecord;
 

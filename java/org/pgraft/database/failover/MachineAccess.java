@@ -2,10 +2,10 @@ package org.pgraft.database.failover;
 
 import java.util.function.Predicate;
 import org.pgraft.database.config.ServerConfig;
-import org.pgraft.database.connections.ConnectionWatch;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.datadir.ArchivedTimelines;
 import org.pgraft.database.datadir.Rebuild;
+import org.pgraft.database.health.connections.ConnectionWatch;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.database.rules.ServerReport.Fault;

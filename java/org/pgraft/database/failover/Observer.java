@@ -2,6 +2,9 @@ package org.pgraft.database.failover;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.pgraft.database.health.status.ServerHealth;
+import org.pgraft.database.health.status.ServerStatus;
+import org.pgraft.database.health.status.StandbyFreshness;
 import org.pgraft.database.localserver.ClientProbe;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.PostgresServer.Problem;
@@ -10,9 +13,6 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
-import org.pgraft.database.status.ServerHealth;
-import org.pgraft.database.status.ServerStatus;
-import org.pgraft.database.status.StandbyFreshness;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.BootClock;
 

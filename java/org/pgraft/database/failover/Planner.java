@@ -2,9 +2,9 @@ package org.pgraft.database.failover;
 
 import java.util.Optional;
 import java.util.function.LongSupplier;
-import org.pgraft.database.condition.Condition;
-import org.pgraft.database.condition.HandOverWait;
 import org.pgraft.database.cutover.CutoverService;
+import org.pgraft.database.health.Condition;
+import org.pgraft.database.health.HandOverWait;
 import org.pgraft.database.lostmajority.NewGeneration;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;

@@ -2,7 +2,7 @@ package org.pgraft.database.failover;
 
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.condition.Condition;
+import org.pgraft.database.health.Condition;
 import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.ServerReport;

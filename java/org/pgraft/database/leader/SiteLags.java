@@ -3,14 +3,14 @@ package org.pgraft.database.leader;
 import java.util.List;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.database.sites.SiteLag;
 import org.pgraft.database.sites.WalLag;
-import org.pgraft.database.status.ServerStatus;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

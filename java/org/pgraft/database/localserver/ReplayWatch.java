@@ -1,8 +1,8 @@
 package org.pgraft.database.localserver;
 
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.condition.Replay;
-import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.health.Replay;
+import org.pgraft.database.health.Replay.Stall;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.shared.postgres.WalEnd;
 

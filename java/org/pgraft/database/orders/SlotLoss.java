@@ -2,7 +2,7 @@ package org.pgraft.database.orders;
 
 import java.util.List;
 import java.util.Set;
-import org.pgraft.database.requirements.LogicalSlots;
+import org.pgraft.database.health.requirements.LogicalSlots;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.ServerReport;

@@ -1,7 +1,7 @@
 package org.pgraft.database.rules;
 
 import java.util.Optional;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.node.proto.FailoverProtos.ArchivedWalProto;
 
 /**

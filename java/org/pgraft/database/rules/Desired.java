@@ -1,6 +1,6 @@
 package org.pgraft.database.rules;
 
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
 
 /**
  * What a server shall do. The server compares it with what it does, and acts.

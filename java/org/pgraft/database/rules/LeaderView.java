@@ -2,9 +2,9 @@ package org.pgraft.database.rules;
 
 import java.nio.ByteBuffer;
 import java.util.Map;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.ServerState;
-import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.ServerState;
+import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.node.proto.FailoverProtos.LeaderViewProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;

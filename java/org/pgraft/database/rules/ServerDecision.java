@@ -1,6 +1,6 @@
 package org.pgraft.database.rules;
 
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
 import org.pgraft.database.rules.Desired.Action;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.UserData;

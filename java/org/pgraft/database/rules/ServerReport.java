@@ -1,12 +1,12 @@
 package org.pgraft.database.rules;
 
 import java.util.Map;
-import org.pgraft.database.condition.Condition;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.Replay;
-import org.pgraft.database.condition.Replay.Stall;
-import org.pgraft.database.requirements.Lacks;
-import org.pgraft.database.requirements.LogicalSlots;
+import org.pgraft.database.health.Condition;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.Replay;
+import org.pgraft.database.health.Replay.Stall;
+import org.pgraft.database.health.requirements.Lacks;
+import org.pgraft.database.health.requirements.LogicalSlots;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 

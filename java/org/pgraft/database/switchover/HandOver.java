@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.IntConsumer;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import org.pgraft.database.condition.HandOverWait;
+import org.pgraft.database.health.HandOverWait;
 import org.pgraft.database.localserver.PostgresServer.Action;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;

@@ -1,7 +1,7 @@
 package org.pgraft.database.switchover;
 
 import java.util.Optional;
-import org.pgraft.database.condition.HandOverWait;
+import org.pgraft.database.health.HandOverWait;
 import org.pgraft.database.localserver.HandOverSteps.Progress;
 import org.pgraft.database.localserver.HandOverSteps.State;
 import org.pgraft.database.localserver.HandOverSteps.Step;

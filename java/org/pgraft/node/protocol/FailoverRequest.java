@@ -6,7 +6,7 @@ import java.util.List;
 /** Requests for the failover of the PostgreSQL primary, from the engine and from operators. Immutable. */
 public sealed interface FailoverRequest extends Request {
 
-    /** Lists the servers. Response: see {@code org.pgraft.database.status.ServerStatus}. */
+    /** Lists the servers. Response: see {@code org.pgraft.database.health.status.ServerStatus}. */
     record Status() implements FailoverRequest {
         @Override
         public ByteBuffer encode() {

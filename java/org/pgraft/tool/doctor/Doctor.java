@@ -1,7 +1,5 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
-import org.pgraft.tool.sql.Findings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -14,11 +12,13 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.shared.os.HostPort;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.sql.Endpoint;
+import org.pgraft.tool.sql.Findings;
 import org.pgraft.tool.sql.Row;
 
 /**
@@ -64,7 +64,8 @@ final class Doctor {
             places.putIfAbsent(server.name(), place);
             final Server first = servers.putIfAbsent(server.name(), server);
             if (first != null && !first.started().equals(server.started())) {
-                findings.add(new Finding("members", 
+                findings.add(new Finding(
+                        "members",
                         null,
                         place + " and " + places.get(server.name()) + " are both node " + server.name(),
                         "Give each server its own pgraft.name or pgraft.node_id, and its own pgraft directory."));
@@ -139,7 +140,11 @@ final class Doctor {
                     break;
                 }
             } catch (ToolException e) {
-                findings.add(Finding.on(Finding.CHECK_FAILED, source.name(), "could not find the other members: " + Findings.reason(e), null));
+                findings.add(Finding.on(
+                        Finding.CHECK_FAILED,
+                        source.name(),
+                        "could not find the other members: " + Findings.reason(e),
+                        null));
             }
         }
         findings.addAll(jobs.finish());
@@ -179,7 +184,8 @@ final class Doctor {
         // With a leader or with failover, the servers report whom they do not reach.
         final int peerPort = (int) member.number("peer_port");
         if (informed().isEmpty() && !source.hasFailover() && !Ports.responds(address, peerPort)) {
-            return List.of(new Finding("members", 
+            return List.of(new Finding(
+                    "members",
                     name,
                     name + " does not respond at " + HostPort.format(address, peerPort),
                     "Check that its server is running, and that no firewall blocks the port."));
@@ -188,7 +194,8 @@ final class Doctor {
     }
 
     static Finding notChecked(String member, String reason) {
-        return new Finding(Finding.CHECK_FAILED, 
+        return new Finding(
+                Finding.CHECK_FAILED,
                 member,
                 member + " was not checked: " + reason + ". Run pgraft doctor on its machine, or add a --dsn for it.",
                 null);
@@ -251,7 +258,8 @@ final class Doctor {
             findings.addAll(witness.ownProblems());
         }
         if (knowsLeader.isEmpty()) {
-            findings.add(Finding.on(Finding.CHECK_FAILED, 
+            findings.add(Finding.on(
+                    Finding.CHECK_FAILED,
                     witness.name(),
                     "a witness cannot check the other members. Run pgraft doctor on one of them.",
                     null));
@@ -267,7 +275,8 @@ final class Doctor {
                 poolers.values().stream().flatMap(List::stream).sorted().toList()) {
             poolers.forEach((server, connected) -> {
                 if (!connected.contains(pooler)) {
-                    findings.add(new Finding("poolers", 
+                    findings.add(new Finding(
+                            "poolers",
                             server,
                             "the pooler " + pooler + " is not connected to " + server,
                             "It cannot use " + server

@@ -1,12 +1,12 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
@@ -94,7 +94,8 @@ public final class DoctorCommand implements Action {
         for (Sandbox.Node node : sandbox.nodes()) {
             final String name = node.name();
             if (!node.isRunning()) {
-                findings.add(Finding.on("servers", 
+                findings.add(Finding.on(
+                        "servers",
                         name,
                         "the server is not running",
                         "Start it with pgraft sandbox start " + name
@@ -103,8 +104,8 @@ public final class DoctorCommand implements Action {
             }
             running.put(name, node.endpoint());
             if (!Ports.responds("127.0.0.1", node.peerPort())) {
-                findings.add(inSandbox(
-                        Finding.on("peer_ports", name, "the peer port " + node.peerPort() + " is closed", Finding.SEE_LOG)));
+                findings.add(inSandbox(Finding.on(
+                        "peer_ports", name, "the peer port " + node.peerPort() + " is closed", Finding.SEE_LOG)));
             }
         }
         return running;
@@ -113,7 +114,8 @@ public final class DoctorCommand implements Action {
     private static Finding inSandbox(Finding found) {
         return found.isNote() || found.member() == null
                 ? found
-                : new Finding(found.code(), 
+                : new Finding(
+                        found.code(),
                         found.member(),
                         found.problem(),
                         found.hint().replace("See the server log", "See pgraft sandbox logs " + found.member()),

@@ -1,9 +1,9 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.shared.postgres.UpgradeFiles;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.sql.Row;
@@ -50,7 +50,8 @@ record IndexCheck(Queries queries, Server server) {
             }
         }
         if (!unchecked.isEmpty()) {
-            found.add(Finding.on(Finding.CHECK_FAILED, 
+            found.add(Finding.on(
+                    Finding.CHECK_FAILED,
                     server.name(),
                     "the indexes of these databases were not checked: " + String.join(" ", unchecked),
                     "Connect to one of them to see the error."));
@@ -64,7 +65,8 @@ record IndexCheck(Queries queries, Server server) {
         if (stale.isEmpty()) {
             return List.of();
         }
-        return List.of(new Finding("indexes", 
+        return List.of(new Finding(
+                "indexes",
                 null,
                 "indexes of the database " + name + " can miss rows since the upgrade, and need a rebuild ("
                         + stale.get(0).number("total") + ")",

@@ -1,7 +1,5 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
-import org.pgraft.tool.sql.Findings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
@@ -9,7 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Findings;
 
 /** Runs checks in parallel. Their queries have time limits. Called by the main thread only. */
 final class Jobs {

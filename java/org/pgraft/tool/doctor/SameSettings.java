@@ -1,11 +1,11 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.shared.postgres.Sharing;
 
 /** Compares the settings of the servers. */
@@ -83,7 +83,8 @@ final class SameSettings {
                 && other.hasFailover()
                 && Sharing.of(setting) == Sharing.POSSIBLE
                 && !List.of("server_version", "data_checksums").contains(setting);
-        return new Finding("settings_must_match", 
+        return new Finding(
+                "settings_must_match",
                 null,
                 "%s is %s on %s, but %s on %s"
                         .formatted(

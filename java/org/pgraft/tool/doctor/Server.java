@@ -1,6 +1,5 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -8,6 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Row;
 

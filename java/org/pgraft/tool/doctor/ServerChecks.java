@@ -1,7 +1,5 @@
 package org.pgraft.tool.doctor;
 
-import org.pgraft.shared.health.Finding;
-import org.pgraft.tool.sql.Findings;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -10,7 +8,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.sql.Findings;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
@@ -38,7 +38,8 @@ record ServerChecks(Queries queries, Server server) {
                 return Stream.concat(server.ownProblems().stream(), Stream.of(Findings.failure(server.name(), e)))
                         .toList();
             }
-            return List.of(Finding.on("extension", 
+            return List.of(Finding.on(
+                    "extension",
                     server.name(),
                     "the extension is not installed in the database "
                             + server.endpoint().parameters().getOrDefault("dbname", "of --dsn"),
@@ -57,14 +58,16 @@ record ServerChecks(Queries queries, Server server) {
         final String name = server.name();
         if (line.filter(row -> row.text("setting").matches("(.*,)? *pgraft *(,.*)?"))
                 .isEmpty()) {
-            return Finding.on("worker", 
+            return Finding.on(
+                    "worker",
                     name,
                     "pgraft is not in shared_preload_libraries",
                     "Add it in " + line.map(row -> row.text("sourcefile")).orElse("postgresql.conf") + " and restart "
                             + name + ".");
         }
         final String debianName = server.setting("cluster_name");
-        return new Finding("worker", 
+        return new Finding(
+                "worker",
                 name,
                 name + " was not restarted since pgraft was configured",
                 debianName.matches("\\d+/.+")
@@ -77,7 +80,11 @@ record ServerChecks(Queries queries, Server server) {
         try (InputStream file = ServerChecks.class.getResourceAsStream("health.sql")) {
             final String query = new String(file.readAllBytes(), StandardCharsets.UTF_8)
                     .split(Pattern.quote("$" + code + "$"), -1)[1];
-            return ask("SELECT *, $2::text AS code FROM (" + query + ") found(member, problem, hint)", server.name(), code).stream()
+            return ask(
+                            "SELECT *, $2::text AS code FROM (" + query + ") found(member, problem, hint)",
+                            server.name(),
+                            code)
+                    .stream()
                     .map(Findings::of)
                     .toList();
         } catch (IOException e) {
@@ -124,7 +131,8 @@ record ServerChecks(Queries queries, Server server) {
     List<Finding> refreshOwnDatabases() {
         return refreshDatabases(false)
                 ? List.of()
-                : List.of(Finding.on(Finding.CHECK_FAILED, 
+                : List.of(Finding.on(
+                        Finding.CHECK_FAILED,
                         server.name(),
                         "it is unknown whether it has all locales and libraries, because its check has not finished."
                                 + " The check continues, and pgraft status shows what it finds.",

@@ -68,7 +68,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                 .filter(member -> member.votes() && !earlierVoters.contains(member.id()))
                 .forEach(member -> out.progress(member.name() + " has a vote"));
         if (!ended
-                && members.stream().anyMatch(member -> !member.votes() && member.name().equals(node.name()))) {
+                && members.stream()
+                        .anyMatch(member -> !member.votes() && member.name().equals(node.name()))) {
             throw ToolException.unknown(
                     node.name() + " streams, but has no vote yet",
                     "It gets one when enough other members respond. Start those that are down, or remove them. See"

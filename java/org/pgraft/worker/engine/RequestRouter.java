@@ -13,7 +13,7 @@ import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.consensus.proposal.PendingProposal;
 import org.pgraft.consensus.proposal.ProposalQueue;
 import org.pgraft.database.config.ConfigRequests;
-import org.pgraft.database.connections.NewConnections;
+import org.pgraft.database.health.connections.NewConnections;
 import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.ConfigRequest;
 import org.pgraft.node.protocol.Op;

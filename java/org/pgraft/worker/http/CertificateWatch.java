@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.Expiry;

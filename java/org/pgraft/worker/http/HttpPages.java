@@ -3,7 +3,7 @@ package org.pgraft.worker.http;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.Optional;
-import org.pgraft.database.status.ServerHealth;
+import org.pgraft.database.health.status.ServerHealth;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.ProcessLimits;

@@ -12,7 +12,7 @@ import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerPort;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.lostmajority.LostMajority;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
 import org.pgraft.node.protocol.Messages;

@@ -1,7 +1,7 @@
 package org.pgraft.worker.shmem;
 
+import org.pgraft.database.health.DoctorQuery;
 import org.pgraft.database.localserver.PostgresServer.Action;
-import org.pgraft.database.query.DoctorQuery;
 import org.pgraft.database.query.RoleRepair;
 import org.pgraft.database.query.UserDataCheck;
 import org.pgraft.database.rules.ServerReport.Role;

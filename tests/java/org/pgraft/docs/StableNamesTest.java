@@ -108,7 +108,7 @@ final class StableNamesTest {
         add(
                 "json /status.json elections",
                 WORD,
-                paragraph("java/org/pgraft/database/status/FailoverOverview.java", "Row row("));
+                paragraph("java/org/pgraft/database/health/status/FailoverOverview.java", "Row row("));
     }
 
     private void addMetrics() throws IOException {

@@ -103,8 +103,7 @@ final class RestoreTest extends EngineFixture {
             assertEquals(1, store.store.configuration().version());
         }
         final DetachedStore.Content content = DetachedStore.check(planted);
-        final BackupFacts facts =
-                new BackupFacts("open", 1, content.position(), content.revision(), content.keys(), 0);
+        final BackupFacts facts = new BackupFacts("open", 1, content.position(), content.revision(), content.keys(), 0);
         Files.delete(file);
         BackupFile.write(file, facts, DetachedStore.file(planted), () -> false);
         final TestEngine node = fresh(1);

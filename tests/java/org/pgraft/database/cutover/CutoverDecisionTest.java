@@ -43,7 +43,11 @@ final class CutoverDecisionTest {
 
     private CutoverDecision decide(ServerReport own) {
         return new CutoverDecision(
-                new Rules(), servers.state, ThreeServers.ALL, own, new CutoverDecision.Local(15, 0, 0, -1, lost, false));
+                new Rules(),
+                servers.state,
+                ThreeServers.ALL,
+                own,
+                new CutoverDecision.Local(15, 0, 0, -1, lost, false));
     }
 
     /** Applies the change that a server proposes, if any. */

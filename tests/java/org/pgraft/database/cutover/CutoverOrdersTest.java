@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.Cutover.Phase;
 import org.pgraft.database.rules.Cutover.Roles;

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.pgraft.database.datadir.ServerFiles.Kind;
 import org.pgraft.database.datadir.InstalledPrograms.Rewound;
+import org.pgraft.database.datadir.ServerFiles.Kind;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.postgres.WalEnd;
 

@@ -5,8 +5,8 @@ import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Activity;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Activity;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.Desired.Action;
 import org.pgraft.database.rules.FailoverState;

@@ -6,11 +6,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Condition;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.ServerState;
+import org.pgraft.database.health.Condition;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.ServerState;
+import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.rules.LeaderView.LastingState;
-import org.pgraft.database.status.ServerStatus;
 
 final class StateTimesTest {
     private static final long UNKNOWN = LastingState.UNKNOWN;

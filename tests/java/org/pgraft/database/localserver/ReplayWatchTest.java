@@ -7,7 +7,7 @@ import static org.pgraft.database.rules.ReportBuilder.standby;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.health.Replay.Stall;
 
 /** A standby has flushed its WAL up to position 900. */
 final class ReplayWatchTest {

@@ -3,7 +3,7 @@ package org.pgraft.database.model;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import org.pgraft.database.condition.Obstacle;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.orders.OperatorRequests;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.PrimaryDecision;

@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.stream.Collectors;
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.SiteReport;

@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
 import org.pgraft.database.lostmajority.NewGeneration;
 import org.pgraft.database.lostmajority.Survivor;
 import org.pgraft.database.lostmajority.Survivors;

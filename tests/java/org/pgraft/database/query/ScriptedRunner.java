@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongConsumer;
 
 /** Answers each query at once, with the result for its database. */
-final class ScriptedRunner implements QueryRunner {
-    final Map<String, Result> results = new HashMap<>();
-    final List<String> visited = new ArrayList<>();
+public final class ScriptedRunner implements QueryRunner {
+    public final Map<String, Result> results = new HashMap<>();
+    public final List<String> visited = new ArrayList<>();
     long nanos;
 
     @Override
@@ -25,7 +25,7 @@ final class ScriptedRunner implements QueryRunner {
     }
 
     /** Calls a tick ten times for each second, with the time. */
-    void run(int seconds, LongConsumer tick) {
+    public void run(int seconds, LongConsumer tick) {
         for (int i = 0; i < 10 * seconds; i++) {
             nanos += TimeUnit.MILLISECONDS.toNanos(100);
             tick.accept(nanos);

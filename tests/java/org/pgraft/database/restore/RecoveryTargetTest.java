@@ -15,9 +15,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Obstacle;
 import org.pgraft.database.cutover.work.Refusal;
 import org.pgraft.database.datadir.History;
+import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.shared.postgres.WalEnd;
 

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
+import org.pgraft.database.health.status.NoPrimary;
 import org.pgraft.database.rules.Desired.Action;
 import org.pgraft.database.rules.ServerReport.UserData;
-import org.pgraft.database.status.NoPrimary;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 

@@ -8,12 +8,12 @@ import static org.pgraft.database.rules.ReportBuilder.standby;
 import java.util.Optional;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.pgraft.database.health.status.NoPrimary;
 import org.pgraft.database.rules.Orders.Mode;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Upstream;
-import org.pgraft.database.status.NoPrimary;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** When a primary is elected, and which server it is. */

@@ -80,7 +80,11 @@ final class PrimaryQuorumTest {
     void when_the_new_quorum_has_all_wal_from_before_the_change_then_the_old_one_is_removed() {
         final CommitQuorum both = new CommitQuorum(Set.of(1, 2), 1);
         final LongFunction<Optional<Set<CommitQuorum>>> recorded = flushed -> next(
-                        Reason.LOST, 0, Set.of(ALONE, both), new Counting(both, 650), Map.of(2, new Standby(flushed, 0)))
+                        Reason.LOST,
+                        0,
+                        Set.of(ALONE, both),
+                        new Counting(both, 650),
+                        Map.of(2, new Standby(flushed, 0)))
                 .change()
                 .map(FailoverState::quorums);
 

@@ -1,8 +1,8 @@
 package org.pgraft.database.rules;
 
 import java.util.OptionalLong;
-import org.pgraft.database.condition.Activity;
-import org.pgraft.database.condition.Replay;
+import org.pgraft.database.health.Activity;
+import org.pgraft.database.health.Replay;
 import org.pgraft.database.rules.ServerReport.Candidacy;
 import org.pgraft.database.rules.ServerReport.Data;
 import org.pgraft.database.rules.ServerReport.Flushed;

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.ServerState;
-import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.ServerState;
+import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.ServerReport.Role;
 
 /** Servers take random steps of a rolling restart with delayed copies of the state, while others crash and return. */

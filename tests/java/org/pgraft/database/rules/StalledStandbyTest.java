@@ -7,8 +7,8 @@ import static org.pgraft.database.rules.ReportBuilder.server;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Replay;
-import org.pgraft.database.condition.Replay.Stall;
+import org.pgraft.database.health.Replay;
+import org.pgraft.database.health.Replay.Stall;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Upstream;

@@ -6,7 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
-import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.Serving;

@@ -8,9 +8,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.Obstacle;
-import org.pgraft.database.condition.ServerState;
-import org.pgraft.database.requirements.Lacks;
+import org.pgraft.database.health.Obstacle;
+import org.pgraft.database.health.ServerState;
+import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
 

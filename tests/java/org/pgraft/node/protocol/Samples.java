@@ -161,7 +161,9 @@ final class Samples {
         all.put(new AdminRequest.LogWait(true, 9), op(44).u8(1).i64(9).done());
         all.put(new AdminRequest.LogWait(false, 9), op(44).u8(0).i64(9).done());
         all.put(new AdminRequest.LogList(9, 5), op(46).i64(9).i32(5).done());
-        all.put(new AdminRequest.CheckPort("db1", 7001), op(62).text("db1").i32(7001).done());
+        all.put(
+                new AdminRequest.CheckPort("db1", 7001),
+                op(62).text("db1").i32(7001).done());
         all.put(new AdminRequest.Test(), op(47).done());
         all.put(new AdminRequest.SetDebug(true), op(48).u8(1).done());
         all.put(new AdminRequest.Transfer(2), op(49).i32(2).done());

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.pgraft.database.condition.Activity;
+import org.pgraft.database.health.Activity;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.FailoverCluster;

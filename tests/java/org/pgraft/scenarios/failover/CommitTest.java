@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.condition.HandOverWait;
+import org.pgraft.database.health.HandOverWait;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LocalFiles;
 import org.pgraft.harness.NodeHost;

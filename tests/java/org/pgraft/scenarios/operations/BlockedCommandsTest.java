@@ -88,7 +88,8 @@ final class BlockedCommandsTest extends MachinesFixture {
         List<TestNode> others = List.of(joined(token), joined(token));
         machines.database().awaitRecordedQuorum();
         try (Session holder = n1.connect("app")) {
-            holder.run("BEGIN; LOCK item; SELECT FROM pg_extension, pg_proc, pg_roles, pg_database, pg_db_role_setting LIMIT 1");
+            holder.run("BEGIN; LOCK item; SELECT FROM pg_extension, pg_proc LIMIT 1");
+            holder.run("SELECT FROM pg_roles, pg_database, pg_db_role_setting LIMIT 1");
             // A login reads the first before its authentication, and the others after it.
             for (String shared : List.of("pg_authid", "pg_database", "pg_db_role_setting")) {
                 CompletableFuture<SQLException> ended =

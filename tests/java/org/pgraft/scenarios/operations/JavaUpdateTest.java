@@ -76,7 +76,9 @@ final class JavaUpdateTest extends ClusterTest {
 
         next.host().run("rm", "-r", java(next)).orFail("removing Java");
         next.rows("SELECT pgraft_switchover()");
-        Await.until("the switchover is postponed", () -> next.logged("postponing the switchover: this server would not start again") > 0);
+        Await.until(
+                "the switchover is postponed",
+                () -> next.logged("postponing the switchover: this server would not start again") > 0);
         assertEquals(1, next.logged("pgraft.libjvm: cannot read file"));
     }
 

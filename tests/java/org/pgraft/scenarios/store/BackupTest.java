@@ -286,8 +286,11 @@ final class BackupTest extends ClusterTest {
             node.host()
                     .run("sh", "-c", "ls " + node.engineData() + "/before-*/raft/*/current/log_*")
                     .orFail("the old log is kept");
-            Await.until(node + " is healthy", () -> "healthy"
-                    .equals(ahead.text("SELECT health FROM pgraft_member_health() WHERE node_id = ?", node.number())));
+            Await.until(
+                    node + " is healthy",
+                    () -> "healthy"
+                            .equals(ahead.text(
+                                    "SELECT health FROM pgraft_member_health() WHERE node_id = ?", node.number())));
             add(ahead, node);
         }
         cluster.assertSameStores();

@@ -127,7 +127,9 @@ final class LiveStatusTest extends ClusterTest {
         });
         Await.until(
                 "the metric counts them",
-                () -> get(node, "/metrics").lines().anyMatch(line -> line.matches("pgraft_findings.code=.changed_settings.* 1.0")));
+                () -> get(node, "/metrics")
+                        .lines()
+                        .anyMatch(line -> line.matches("pgraft_findings.code=.changed_settings.* 1.0")));
         assertEquals(1, node.logged("health check changed_settings: "));
     }
 

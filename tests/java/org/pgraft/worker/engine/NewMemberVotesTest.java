@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.ratis.RatisProperties;
-import org.pgraft.database.status.NoLeader;
+import org.pgraft.database.health.status.NoLeader;
 import org.pgraft.harness.UnknownClient;
 import org.pgraft.node.proto.PeerProtos.JoinProto;
 import org.pgraft.node.protocol.Messages;
