@@ -74,7 +74,11 @@ public final class StartCheck {
             begunNanos = now;
             endedNanos = now;
             running = true;
-            EngineThreads.daemon("pgraft-trial", () -> run(settings, now)).start();
+            try {
+                EngineThreads.daemon("pgraft-trial", () -> run(settings, now)).start();
+            } catch (OutOfMemoryError noThread) {
+                skip(now, noThread);
+            }
         }
     }
 
@@ -86,17 +90,23 @@ public final class StartCheck {
 
     private void run(Settings settings, long begun) {
         LOG.debug("beginning a trial start");
-        String found = "";
         try {
-            found = TrialStart.error(Program.of(settings.trialCommand())).orElse("");
-        } catch (IOException e) {
-            if (!loggedNoTrial) {
-                LOG.warn("could not check whether this server would start again: {}", e.getMessage());
-            }
-            loggedNoTrial = true;
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
+            finish(begun, TrialStart.error(Program.of(settings.trialCommand())).orElse(""));
+        } catch (IOException | InterruptedException | OutOfMemoryError e) {
+            skip(begun, e);
         }
+    }
+
+    /** Sessions can use all processes that the system allows. That must not end the engine of a primary. */
+    private void skip(long begun, Throwable reason) {
+        if (!loggedNoTrial) {
+            LOG.warn("could not check whether this server would start again: {}", reason.getMessage());
+        }
+        loggedNoTrial = true;
+        finish(begun, "");
+    }
+
+    private void finish(long begun, String found) {
         error = found;
         server.tried(begun, !found.isEmpty());
         running = false;

@@ -47,7 +47,7 @@ public final class DoctorQuery {
     private final QueryRunner runner;
     private volatile boolean wanted;
     private volatile Optional<Findings> last = Optional.empty();
-    private Set<List<String>> logged = Set.of();
+    private Set<String> logged = Set.of();
     private boolean running;
     private long regularNanos;
     private long startedNanos = -INTERVAL_NANOS;
@@ -99,13 +99,18 @@ public final class DoctorQuery {
                     .map(row -> new Finding(row.get(0), orNull(row.get(1)), row.get(2), orNull(row.get(3))))
                     .toList();
             found.stream()
-                    .filter(finding -> !finding.isNote() && !logged.contains(finding.identity()))
+                    .filter(finding -> !finding.isNote() && !logged.contains(withoutNumbers(finding)))
                     .forEach(finding ->
                             LOG.warn("health check {}: {}. {}", finding.code(), finding.problem(), finding.hint()));
-            logged = found.stream().map(Finding::identity).collect(Collectors.toSet());
+            logged = found.stream().map(DoctorQuery::withoutNumbers).collect(Collectors.toSet());
             last = Optional.of(new Findings(nowMillis, found));
         }
         error = result.error();
+    }
+
+    /** A lag or a size changes with each check. */
+    private static String withoutNumbers(Finding finding) {
+        return finding.severity() + finding.problem().replaceAll(" \\d+\\b", " ");
     }
 
     private static String orNull(String value) {

@@ -3,6 +3,7 @@
  * one.
  *
  * <p>Threads: the worker's main thread starts the queries and takes their results. It never waits for them.
+ * {@code OwnQueries} in the worker lists the regular ones.
  *
  * <p>Start reading at {@link org.pgraft.database.query.QueryRunner}.
  */

@@ -54,6 +54,11 @@ public final class RecoverCommand implements Action {
         members.forEach(member -> plan.add(describe(member, failover)));
         if (failover) {
             lastCommit().ifPresent(plan::add);
+        } else {
+            // The votes need the extension, and the recovery cannot be undone.
+            try (Session session = target.connect()) {
+                Members.read(session);
+            }
         }
         final String founder = named(members, "chosen").get(0);
         members.stream()

@@ -36,8 +36,10 @@ public final class StatusCommand implements Action {
     private static final Duration TRANSFER = Duration.ofSeconds(2);
 
     /** The findings that the table and the lines below it already contain. */
-    private static final List<String> SHOWN =
-            List.of("members", "servers", "sites", "votes", "versions", "changed_settings", "installed_programs");
+    private static final List<String> SHOWN = List.of("members", "votes", "versions");
+
+    private static final List<String> SHOWN_WITH_FAILOVER =
+            List.of("servers", "sites", "votes", "versions", "changed_settings", "installed_programs");
 
     @Mixin
     private Target target;
@@ -55,7 +57,7 @@ public final class StatusCommand implements Action {
             awaitLeader(session);
             cluster = Members.asKnown(session);
             cutover = cluster.areKnown() ? cutover(session, out) : List.of();
-            problems = cluster.areKnown() ? problems(session) : List.of();
+            problems = cluster.leader().isPresent() ? problems(session) : null;
         }
         out.table(
                 "members",
@@ -79,8 +81,12 @@ public final class StatusCommand implements Action {
         final MemberVersions versions = MemberVersions.of(cluster);
         versions.report(out);
         out.field("cluster_version", versions.cluster());
-        out.field("findings", cluster.areKnown() ? problems : null);
-        problems.stream().filter(found -> !SHOWN.contains(found.code())).forEach(found -> out.say(found.problem()));
+        out.field("findings", problems);
+        if (problems != null) {
+            problems.stream()
+                    .filter(found -> !(cluster.hasFailover() ? SHOWN_WITH_FAILOVER : SHOWN).contains(found.code()))
+                    .forEach(found -> out.say(found.problem()));
+        }
         FaultTolerance.of(cluster).report(out);
     }
 

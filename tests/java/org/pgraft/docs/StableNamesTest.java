@@ -90,7 +90,7 @@ final class StableNamesTest {
         String sandbox = read(TOOL + "sandbox/Inspection.java");
         add("json Inspection nodes", KEY, sandbox);
         add("json Inspection nodes", WORD, first("(List.of.*)\\s*\\.forEach\\(column", sandbox));
-        addLastWords("json DoctorCommand findings", "record Finding\\((.*?)\\)", "doctor/Finding.java");
+        addLastWords("json DoctorCommand findings", "record Finding\\((.*?)\\)", "../shared/health/Finding.java");
         addLastWords("json ClusterConfig notices", "record Notice\\((.*?)\\)", "sql/Session.java");
         addLastWords("json HistoryCommand elections", "SELECT (.*?)FROM", "cluster/HistoryCommand.java");
         addLastWords("json ConfigCommand history", "SELECT (.*?)FROM", "config/ConfigCommand.java");

@@ -44,8 +44,11 @@ public record NewConnections(
         Supplier<String> role)
         implements ConnectionProbe {
 
-    /** The kernel repeats a lost packet after one second. {@code pgraft_doctor()} waits for three. */
+    /** For each address of a host. The kernel repeats a lost packet after one second. */
     private static final int CONNECT_MILLIS = 2000;
+
+    /** {@code pgraft_doctor()} waits 3 seconds for the engine. */
+    private static final int PORT_CHECK_MILLIS = 2500;
 
     private static final Executor BLOCKING = EngineThreads.blocking("pgraft-port-check");
     private static final int RESPONSE_SECONDS = 10;
@@ -128,15 +131,16 @@ public record NewConnections(
     /** Returns why no address of a host accepts a connection; empty if one does. Does not block. */
     public static CompletableFuture<String> portError(InetSocketAddress address) {
         return CompletableFuture.supplyAsync(
-                () -> {
-                    try {
-                        connect(address);
-                        return "";
-                    } catch (IOException | InterruptedException e) {
-                        return String.valueOf(e.getMessage());
-                    }
-                },
-                BLOCKING);
+                        () -> {
+                            try {
+                                connect(address);
+                                return "";
+                            } catch (IOException | InterruptedException e) {
+                                return String.valueOf(e.getMessage());
+                            }
+                        },
+                        BLOCKING)
+                .completeOnTimeout("Connect timed out", PORT_CHECK_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     /** Returns the first IP address of the host that accepts a connection. */
