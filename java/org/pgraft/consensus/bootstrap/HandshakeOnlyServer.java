@@ -1,13 +1,13 @@
 package org.pgraft.consensus.bootstrap;
 
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.pgraft.consensus.lease.RaftLeaseQuorum;
+import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.consensus.peer.PeerPort;
@@ -30,13 +30,8 @@ public record HandshakeOnlyServer(
         implements PeerMessageDecoder.Receiver {
 
     void open() throws IOException {
-        port.serve(new PeerMessageDecoder(cluster, this));
+        port.serve(new PeerMessageDecoder(cluster, existing, this));
         existing.startedListening();
-    }
-
-    @Override
-    public void contactedBy(int member) {
-        existing.contactedBy(member);
     }
 
     @Override
@@ -55,18 +50,15 @@ public record HandshakeOnlyServer(
     }
 
     @Override
-    public Answer confirmLease() {
-        return RaftLeaseQuorum.refusal(self, identity.identity().directory());
-    }
-
-    @Override
-    public CompletionStage<Answer> forwarded(int from, ByteBuffer batch) {
-        return CompletableFuture.completedFuture(Answer.of(Verdict.NOT_LEADER));
-    }
-
-    @Override
-    public CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos) {
-        return CompletableFuture.completedFuture(Answer.of(Verdict.NOT_LEADER));
+    public CompletionStage<Answer> answer(PeerMessage message, long timeoutNanos) {
+        final Answer answer = switch (message.kind()) {
+            case LEASE -> RaftLeaseQuorum.refusal(self, identity.identity().directory());
+            case FORWARD, EXECUTE -> Answer.of(Verdict.NOT_LEADER);
+            // Only a node that participates needs to know.
+            case SLOW_DISK -> Answer.of(Verdict.ANSWERED);
+            default -> Answer.refused("it is starting");
+        };
+        return CompletableFuture.completedFuture(answer);
     }
 
     @Override

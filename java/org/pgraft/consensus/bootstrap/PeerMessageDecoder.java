@@ -24,14 +24,12 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on the threads of the peer port. Stateless, without locks.
  */
-public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements PeerPort.Handler {
+public record PeerMessageDecoder(UUID cluster, ExistingCluster existing, Receiver receiver)
+        implements PeerPort.Handler {
     private static final Logger LOG = LoggerFactory.getLogger(PeerMessageDecoder.class);
 
     /** Handles the messages. The methods must not block, except to write to disk. */
     public interface Receiver {
-        /** Called for a message that only members of a cluster with this cluster id send. */
-        void contactedBy(int member);
-
         /**
          * Handles a handshake.
          *
@@ -46,25 +44,6 @@ public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements Pee
          */
         CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed);
 
-        /** Answers a lease request with this node's term and directory. */
-        Answer confirmLease();
-
-        /** Appends another node's batch to the log. */
-        CompletionStage<Answer> forwarded(int from, ByteBuffer batch);
-
-        /** Carries out another node's request as the leader. */
-        CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos);
-
-        /** Returns the blocks that this server has in its buffers. */
-        default Answer buffers(int from, ByteBuffer body) throws PgraftException {
-            return Answer.refused("it is starting");
-        }
-
-        /** Passes a message to the Raft group. */
-        default Answer raft(PeerMessage message) {
-            return Answer.refused("it is starting");
-        }
-
         /**
          * The ids of the members of the current configurations, encoded by {@code KnownPeers.encode}.
          *
@@ -72,22 +51,8 @@ public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements Pee
          */
         Answer members(Map<Integer, String> announced);
 
-        /** Called when a node reports that its disk is slow. Only a node that participates needs to know. */
-        default void slowDisk(int from) {}
-
-        /** Receives the shared credentials of another node. */
-        default Answer credentials(int from, ByteBuffer body) {
-            return Answer.refused("it is starting");
-        }
-
-        /** Answers a question about the configuration of this server. */
-        default CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
-            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
-        }
-
-        default CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
-            return CompletableFuture.completedFuture(Answer.refused("it is starting"));
-        }
+        /** Handles a message of any other kind. */
+        CompletionStage<Answer> answer(PeerMessage message, long timeoutNanos) throws PgraftException;
     }
 
     @Override
@@ -111,7 +76,7 @@ public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements Pee
     private Answer hello(int from, ByteBuffer body) throws PgraftException {
         final HelloProto in = Messages.decode(body, HelloProto.parser(), "handshake");
         if (in.getMember()) {
-            receiver.contactedBy(from);
+            existing.contactedBy(from);
         }
         final PresentedDirectory shown = new PresentedDirectory(
                 Messages.uuid(in.getDirectory()),
@@ -129,26 +94,13 @@ public record PeerMessageDecoder(UUID cluster, Receiver receiver) implements Pee
     private CompletionStage<Answer> answer(PeerMessage message, long timeoutNanos) throws PgraftException {
         final ByteBuffer body = message.body();
         if (message.kind() != PeerMessage.Kind.HELLO && message.kind() != PeerMessage.Kind.JOIN) {
-            receiver.contactedBy(message.from());
+            existing.contactedBy(message.from());
         }
         return switch (message.kind()) {
             case HELLO -> CompletableFuture.completedFuture(hello(message.from(), body));
             case JOIN -> join(body);
-            case LEASE -> CompletableFuture.completedFuture(receiver.confirmLease());
-            case FORWARD -> receiver.forwarded(message.from(), body);
-            case EXECUTE -> receiver.execute(message.from(), body, timeoutNanos);
             case MEMBERS -> CompletableFuture.completedFuture(receiver.members(KnownPeers.announced(body)));
-            case CREDENTIALS -> CompletableFuture.completedFuture(receiver.credentials(message.from(), body));
-            case CATALOG -> receiver.catalog(message.from(), body);
-            case BUFFERS -> CompletableFuture.completedFuture(receiver.buffers(message.from(), body));
-            case CONFIG -> receiver.config(message.from(), body);
-            case VOTE, SNAPSHOT, START_ELECTION -> CompletableFuture.completedFuture(receiver.raft(message));
-            case GENERATION, SURVIVOR, RECOVER, ADDRESSES ->
-                throw new IllegalArgumentException("the engine itself answers " + message.kind());
-            case SLOW_DISK -> {
-                receiver.slowDisk(message.from());
-                yield CompletableFuture.completedFuture(Answer.of(PeerMessage.Verdict.ANSWERED));
-            }
+            default -> receiver.answer(message, timeoutNanos);
         };
     }
 }

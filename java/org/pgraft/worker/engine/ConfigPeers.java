@@ -3,15 +3,12 @@ package org.pgraft.worker.engine;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.peer.PeerClients;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
-import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.config.ConfigMembers;
 import org.pgraft.database.health.ServerState;
 import org.pgraft.node.protocol.FailoverRequest;
@@ -23,15 +20,13 @@ import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
 
 /** Sends questions about the configuration through the peer port. Thread-safe. */
-record ConfigPeers(
-        int self, UUID cluster, RaftGroup raft, PeerClients clients, LocalFailover.Leader leader, ConfigKeeper keeper)
-        implements ConfigMembers {
+record ConfigPeers(Replica replica, PeerClients clients) implements ConfigMembers {
     private static final Failure SILENT = new Failure(SqlState.NOT_ACCEPTED, "does not respond", "", "");
 
     @Override
     public List<ConfigMembers.Member> all(long timeoutNanos) throws PgraftException {
         return NamedRow.decodeAll(Responses.require(
-                        leader.ask(new FailoverRequest.Status(), timeoutNanos).join()))
+                        replica.askLeader(new FailoverRequest.Status(), timeoutNanos).join()))
                 .stream()
                 .map(row -> new ConfigMembers.Member(
                         Integer.parseInt(row.get("node_id")),
@@ -42,21 +37,20 @@ record ConfigPeers(
 
     @Override
     public CompletableFuture<ByteBuffer> ask(int node, ByteBuffer question, long timeoutNanos) {
-        if (node == self) {
+        if (node == replica.self) {
             try {
-                return keeper.answer(question)
+                return replica.config
+                        .answer(question)
                         .completeOnTimeout(Responses.error(SILENT), timeoutNanos, TimeUnit.NANOSECONDS);
             } catch (PgraftException e) {
                 return Responses.failed(e.failure());
             }
         }
-        final InetSocketAddress address = raft.members().get(node);
+        final InetSocketAddress address = replica.raft.members().get(node);
+        final PeerMessage message = new PeerMessage(PeerMessage.Kind.CONFIG, replica.cluster, replica.self, question);
         return address == null
                 ? Responses.failed(SILENT)
-                : clients.callWhenReachable(
-                                address,
-                                new PeerMessage(PeerMessage.Kind.CONFIG, cluster, self, question).encode(),
-                                timeoutNanos)
+                : clients.callWhenReachable(address, message.encode(), timeoutNanos)
                         .handle((bytes, failure) -> failure == null ? decode(bytes) : Responses.error(SILENT));
     }
 

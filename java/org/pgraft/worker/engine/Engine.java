@@ -56,6 +56,7 @@ import org.pgraft.node.protocol.AdminRequest;
 import org.pgraft.node.protocol.Incarnations;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.DataDirectory;
@@ -77,7 +78,6 @@ import org.pgraft.shared.os.DirectorySync;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.worker.repair.LocalRequests;
-import org.pgraft.worker.repair.OfflineNode;
 import org.pgraft.worker.repair.RemovedMember;
 import org.pgraft.worker.repair.RepairMessages;
 import org.pgraft.worker.repair.SurvivingNode;
@@ -114,7 +114,6 @@ public final class Engine {
     private final Threads threads = new Threads();
     private final Network network;
     private final Backups backups;
-    private final OfflineNode offline;
     private volatile Phase phase = Phase.STARTING;
     private volatile boolean leaving;
     private final CompletableFuture<Replica> ready = new CompletableFuture<>();
@@ -169,8 +168,6 @@ public final class Engine {
                 System::currentTimeMillis,
                 () -> OpenPort.trustsConfiguration(settings),
                 threads.saving());
-        this.offline = new OfflineNode(
-                files, () -> run.storage(), storeLimits(), backups, host.clock(), this, this::isOffline);
     }
 
     /**
@@ -193,7 +190,7 @@ public final class Engine {
         final UUID cluster = RaftGroup.idOf(
                 settings.clusterId(), identity.identity().generation().current());
         final GroupStorage storage = new GroupFiles(files, cluster, identity, sync);
-        final RepairMessages repair = repairMessages(cluster, identity);
+        final RepairMessages repair = repairMessages(cluster, identity, storage);
         try {
             repair.addresses().start();
             enterGeneration(identity, storage);
@@ -257,14 +254,17 @@ public final class Engine {
         }
     }
 
-    private RepairMessages repairMessages(UUID cluster, IdentityFiles identity) {
+    private RepairMessages repairMessages(UUID cluster, IdentityFiles identity, GroupStorage storage) {
         final Supplier<Optional<Replica>> running = () -> Optional.ofNullable(ready.isDone() ? replica : null);
         final PeerClients clients = network.clients();
         final SurvivingNode node = new SurvivingNode(
                 settings,
                 host.server(),
                 identity,
-                offline,
+                storage,
+                storeLimits(),
+                this,
+                this::isOffline,
                 (directory, group) -> new GroupFiles(directory, group, identity, DirectorySync.FSYNC),
                 () -> running.get().map(SurvivingNode.Running.class::cast),
                 () -> reloaded.restoreCommand(),
@@ -300,7 +300,7 @@ public final class Engine {
 
     private void fence() {
         Optional.ofNullable(replica)
-                .ifPresent(current -> current.access().lease().lost("the cluster was recovered"));
+                .ifPresent(current -> current.access.lease().lost("the cluster was recovered"));
     }
 
     /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
@@ -407,32 +407,31 @@ public final class Engine {
      * @return the encoded response; completes normally, soon after the deadline at the latest
      */
     public CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
-        if (Requests.peek(request).filter(Op.Local.RECOVER::equals).isPresent()) {
-            return recover(request, deadlineNanos);
-        }
+        final Op op = Requests.peek(request).orElse(null);
         final Replica current = replica;
-        return ready.isDone() && current != null
-                ? current.submit(request, deadlineNanos)
-                : offline.submit(request, deadlineNanos)
-                        .orElseGet(() -> ready.copy()
-                                .orTimeout(
-                                        Math.max(0, deadlineNanos - host.clock().nanos()), TimeUnit.NANOSECONDS)
-                                .handle((opened, late) -> late == null
-                                        ? opened.submit(request, deadlineNanos)
-                                        : CompletableFuture.completedFuture(Responses.error(Errors.notJoinedYet(
-                                                waitReason().orElse("is still starting"), waitHint()))))
-                                .thenCompose(Function.identity()));
-    }
-
-    private CompletableFuture<ByteBuffer> recover(ByteBuffer request, long deadlineNanos) {
+        if (ready.isDone() && current != null && op != Op.Local.RECOVER && op != Op.Local.BACKUP_VERIFY) {
+            return current.requestRouter.submit(request, deadlineNanos);
+        }
+        // These two requests also work while this node waits for the other members.
         try {
-            final String founder = ((AdminRequest.Recover) Requests.decode(request)).founder();
-            return run.isMember()
-                    ? run.repair().recovery().recover(founder, deadlineNanos)
-                    : Responses.failed(Errors.notInitialized());
+            final Request decoded = Requests.decode(request);
+            if (decoded instanceof AdminRequest.BackupVerify verify) {
+                return backups.verify(verify.path(), () -> host.clock().nanos() >= deadlineNanos);
+            }
+            if (decoded instanceof AdminRequest.Recover recover) {
+                return run.isMember()
+                        ? run.repair().recovery().recover(recover.founder(), deadlineNanos)
+                        : Responses.failed(Errors.notInitialized());
+            }
         } catch (PgraftException e) {
             return Responses.failed(e.failure());
         }
+        return ready.copy()
+                .orTimeout(Math.max(0, deadlineNanos - host.clock().nanos()), TimeUnit.NANOSECONDS)
+                .handle((opened, late) -> late == null
+                        ? opened.requestRouter.submit(request, deadlineNanos)
+                        : Responses.failed(Errors.notJoinedYet(waitReason().orElse("is still starting"), waitHint())))
+                .thenCompose(Function.identity());
     }
 
     /** See {@link RepairMessages#secondCluster}. */
@@ -442,7 +441,8 @@ public final class Engine {
 
     /** How many seconds each passive site is behind. */
     public List<SiteLag> siteLags() {
-        return Optional.ofNullable(replica).map(Replica::siteLags).orElse(List.of());
+        final Replica current = replica;
+        return current == null ? List.of() : current.failover.service().siteLags();
     }
 
     /** The current status of this node. */
@@ -453,10 +453,10 @@ public final class Engine {
                     self, settings.clusterId(), phase, EngineStatus.SnapshotStatus.NONE, EngineStatus.Counters.ZERO);
         }
         if (phase == Phase.RUNNING) {
-            current.checkLeader();
+            current.leaders.check(current.raft::leader);
         }
-        final Phase shown = phase == Phase.RUNNING && !current.raft().isMember() ? Phase.WAITING : phase;
-        return current.reporter().report(shown);
+        final Phase shown = phase == Phase.RUNNING && !current.raft.isMember() ? Phase.WAITING : phase;
+        return current.reporter.report(shown);
     }
 
     /**
@@ -465,7 +465,7 @@ public final class Engine {
      */
     public long progress() {
         final Replica current = replica;
-        return current == null ? 0 : current.reporter().progress();
+        return current == null ? 0 : current.reporter.progress();
     }
 
     /** How long writes, applies and fsyncs take. */
@@ -476,27 +476,27 @@ public final class Engine {
     /** The number of this node's requests that wait to be sent to the leader. */
     public int queuedRequests() {
         final Replica current = replica;
-        return current == null ? 0 : current.access().queue().queued();
+        return current == null ? 0 : current.access.queue().queued();
     }
 
     /** The number of snapshots taken since the engine started. */
     public long snapshotsFinished() {
         final Replica current = replica;
-        return current == null ? 0 : current.raft().snapshots().finishedCount();
+        return current == null ? 0 : current.raft.snapshots().finishedCount();
     }
 
     /** The remaining time of this node's leader lease in nanoseconds; 0 if it has no lease. */
     public long leaseRemainingNanos(long nowNanos) {
         final Replica current = replica;
-        return current == null ? 0 : current.access().lease().remainingNanos(nowNanos);
+        return current == null ? 0 : current.access.lease().remainingNanos(nowNanos);
     }
 
     /** The health of this node's PostgreSQL server; empty if failover is turned off. */
     public Optional<ServerHealth> serverHealth() {
         final Replica current = replica;
-        return current != null
-                ? current.serverHealth()
-                : settings.failover().enabled() ? Optional.of(ServerHealth.STARTING) : Optional.empty();
+        return settings.failover().enabled()
+                ? Optional.of(current == null ? ServerHealth.STARTING : current.failover.service().health())
+                : Optional.empty();
     }
 
     /** The settings of failover with which this node has started. */
@@ -506,13 +506,15 @@ public final class Engine {
 
     /** What keeps the configuration of the server; empty before the node participates. */
     public Optional<ConfigKeeper> config() {
-        return Optional.ofNullable(replica).map(Replica::config);
+        return Optional.ofNullable(replica).map(current -> current.config);
     }
 
     /** The name of the primary that this node's server follows; empty if there is none. */
     public String followedPrimary() {
         final Replica current = replica;
-        return current == null ? "" : current.followedPrimary();
+        return current == null
+                ? ""
+                : serverHealth().flatMap(health -> health.followed(self)).map(current::nameOf).orElse("");
     }
 
     /**
@@ -525,7 +527,7 @@ public final class Engine {
                 waitReason().map(reason -> "this member " + reason).orElse("this member is starting"), waitHint());
         return current == null
                 ? CompletableFuture.completedFuture(new FailoverOverview(Optional.empty(), waits, List.of()))
-                : current.failoverOverview(timeoutNanos);
+                : current.failover.service().overview(timeoutNanos);
     }
 
     /**
@@ -539,9 +541,7 @@ public final class Engine {
                     ? Optional.empty()
                     : current.joinVerifier().status().or(network.existing()::describe);
         }
-        if (phase != Phase.RUNNING
-                || replica.raft().isMember()
-                || replica.raft().isOpen()) {
+        if (phase != Phase.RUNNING || replica.raft.isMember() || replica.raft.isOpen()) {
             return Optional.empty();
         }
         return run.isMember()
@@ -575,7 +575,7 @@ public final class Engine {
      * called repeatedly by one thread, the worker's main thread.
      */
     public Optional<String> overdue() {
-        return phase == Phase.RUNNING ? replica.overdue() : Optional.empty();
+        return phase == Phase.RUNNING ? replica.watchdog.overdue() : Optional.empty();
     }
 
     private void leave() {
@@ -599,7 +599,7 @@ public final class Engine {
             LOG.error("the engine failed: {}", known.getMessage(), cause);
             final Replica current = replica;
             if (current != null) {
-                current.access().lease().lost("the engine failed: " + known.getMessage());
+                current.access.lease().lost("the engine failed: " + known.getMessage());
             }
             threads.slow().execute(this::stop);
             host.wakeWorker().run();

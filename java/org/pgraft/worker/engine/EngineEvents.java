@@ -3,18 +3,10 @@ package org.pgraft.worker.engine;
 import java.io.IOException;
 import java.util.List;
 import java.util.Set;
-import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.Member;
 import org.pgraft.consensus.group.RaftEvents;
-import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.consensus.lease.LeaderEvents;
-import org.pgraft.consensus.lease.LeaderLease;
-import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.membership.MembershipEvents;
-import org.pgraft.consensus.peer.PeerStatusTable;
-import org.pgraft.database.config.ConfigKeeper;
-import org.pgraft.database.failover.FailoverService;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.store.LogPosition;
@@ -31,54 +23,21 @@ import org.slf4j.LoggerFactory;
 final class EngineEvents implements RaftEvents {
     private static final Logger LOG = LoggerFactory.getLogger(EngineEvents.class);
 
-    private final RaftGroup raft;
+    private final Replica replica;
     private final CurrentStore store;
     private final IdentityFiles identity;
     private final Host host;
-    private final Consumer<Throwable> failed;
-    private final LeaderEvents leaders;
     private final MembershipEvents members;
-    private final LeaderLease lease;
-    private final PeerStatusTable peerStatus;
-    private final StatusReporter reporter;
-    private final MemberRegistration memberRegistration;
-    private final AutoCompactor autoCompactor;
-    private final Lessor lessor;
-    private final FailoverService failover;
-    private final ConfigKeeper config;
 
     /** The member table whose removals the identity has. */
     private volatile List<MemberRecord> remembered = List.of();
 
-    EngineEvents(
-            Replica.Parts parts,
-            RaftGroup raft,
-            CurrentStore store,
-            LeaderEvents leaders,
-            MembershipEvents members,
-            LeaderLease lease,
-            PeerStatusTable peerStatus,
-            StatusReporter reporter,
-            MemberRegistration memberRegistration,
-            AutoCompactor autoCompactor,
-            Lessor lessor,
-            FailoverService failover,
-            ConfigKeeper config) {
-        this.raft = raft;
-        this.store = store;
-        this.identity = parts.run().identity();
-        this.host = parts.host();
-        this.failed = parts.failed();
-        this.leaders = leaders;
-        this.members = members;
-        this.lease = lease;
-        this.peerStatus = peerStatus;
-        this.reporter = reporter;
-        this.memberRegistration = memberRegistration;
-        this.autoCompactor = autoCompactor;
-        this.lessor = lessor;
-        this.failover = failover;
-        this.config = config;
+    EngineEvents(Replica replica) {
+        this.replica = replica;
+        this.store = replica.store;
+        this.identity = replica.parts.run().identity();
+        this.host = replica.parts.host();
+        this.members = new MembershipEvents(host.eventSink(), replica.labels);
     }
 
     /** Hides the rebuilt store of a member, which may lack entries. The store of a new cluster is complete. */
@@ -103,28 +62,28 @@ final class EngineEvents implements RaftEvents {
 
     @Override
     public void leaderReady() {
-        reporter.elected();
-        lease.ready();
+        replica.reporter.elected();
+        replica.access.lease().ready();
         host.wakeWorker().run();
     }
 
     @Override
     public void leaderLost() {
-        lease.lost();
-        peerStatus.forget();
+        replica.access.lease().lost();
+        replica.peerStatus.forget();
         host.wakeWorker().run();
     }
 
     @Override
     public void leaderElected(int leader) {
-        leaders.elected(leader, raft.currentTerm());
-        failover.leaderChanged();
+        replica.leaders.elected(leader, replica.raft.currentTerm());
+        replica.failover.service().leaderChanged();
     }
 
     @Override
     public void followerResponded(int follower, long term, long connectedNanos, long sentNanos) {
-        lease.responded(follower, term, connectedNanos, sentNanos);
-        failover.followerResponded(follower, connectedNanos, sentNanos);
+        replica.access.lease().responded(follower, term, connectedNanos, sentNanos);
+        replica.failover.service().followerResponded(follower, connectedNanos, sentNanos);
     }
 
     @Override
@@ -139,7 +98,7 @@ final class EngineEvents implements RaftEvents {
     public void configurationChanged(Set<Integer> voters, Set<Integer> before, boolean again) {
         members.applied(voters, before, again);
         try {
-            final List<Member> current = raft.voters();
+            final List<Member> current = replica.raft.voters();
             // While the group closes, its members are unknown, and have not changed.
             if (!current.isEmpty()) {
                 // While the member table is being rebuilt, it may be older than the identity file.
@@ -150,17 +109,17 @@ final class EngineEvents implements RaftEvents {
         } catch (IOException e) {
             LOG.warn("could not write the members to the identity file: {}", e.toString());
         }
-        memberRegistration.begin();
+        replica.memberRegistration.begin();
         host.wakeWorker().run();
     }
 
     @Override
     public void applied(long index) {
         host.storeChanged().run();
-        lessor.scheduleCheck();
-        failover.applied();
-        config.applied();
-        store.get().ifPresent(autoCompactor::consider);
+        replica.lessor.scheduleCheck();
+        replica.failover.service().applied();
+        replica.config.applied();
+        store.get().ifPresent(replica.autoCompactor::consider);
         store.get().ifPresent(this::rememberRemoved);
     }
 
@@ -181,6 +140,6 @@ final class EngineEvents implements RaftEvents {
 
     @Override
     public void failed(Throwable cause) {
-        failed.accept(cause);
+        replica.parts.failed().accept(cause);
     }
 }

@@ -8,16 +8,12 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntConsumer;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
-import org.pgraft.consensus.membership.Membership;
 import org.pgraft.consensus.peer.ConnectionFailure;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
-import org.pgraft.consensus.peer.SlowDisks;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.cutover.CutoverService;
 import org.pgraft.database.cutover.TaskRunner;
@@ -38,6 +34,7 @@ import org.pgraft.database.restore.StandbyBackup;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
+import org.pgraft.node.identity.ClusterGeneration;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
@@ -66,26 +63,11 @@ record LocalFailover(
         Prewarmer prewarmer,
         ClusterAccess group)
         implements AutoCloseable {
-    /** Sends a request that the leader answers, which may be this node. */
-    @FunctionalInterface
-    interface Leader {
-        CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos);
-    }
-
-    static LocalFailover create(
-            Replica.Parts parts,
-            RaftGroup raft,
-            Supplier<Optional<Store>> store,
-            LeaderAccess access,
-            KnownPeers knownPeers,
-            SlowDisks slowDisks,
-            MemberView members,
-            ConfigKeeper config,
-            CatalogPeers catalogs,
-            Leader leader,
-            IntConsumer transferLeadership,
-            Membership membership)
-            throws IOException {
+    /** @param replica has all components that its constructor creates before this one */
+    static LocalFailover create(Replica replica) throws IOException {
+        final Replica.Parts parts = replica.parts;
+        final RaftGroup raft = replica.raft;
+        final ConfigKeeper config = replica.config;
         final Settings settings = parts.settings();
         final FailoverSettings failover = settings.failover();
         final ServerRebuild rebuild = new ServerRebuild(
@@ -99,23 +81,12 @@ record LocalFailover(
                 new ArchivedTimelines(settings.pgdata(), settings.archivesWal(), settings.restoreCommand());
         final FlushedWalFile flushed = new FlushedWalFile(settings.dataDir());
         final RestoreWatch restores = new RestoreWatch(settings.pgdata(), flushed.read(), flushed::write);
-        final NodeNames names = new NodeNames(node -> store.get().flatMap(open -> open.member(node)), settings::nameOf);
-        final Group group = new Group(
-                raft,
-                access,
-                knownPeers,
-                slowDisks,
-                members,
-                leader,
-                parts.network(),
-                store,
-                names,
-                transferLeadership,
-                membership,
-                parts.run().identity().identity().generation().current(),
-                parts.run().identity().identity().generation().previous());
+        final NodeNames names =
+                new NodeNames(node -> replica.store.get().flatMap(open -> open.member(node)), settings::nameOf);
+        final ClusterGeneration generation = parts.run().identity().identity().generation();
+        final Group group = new Group(replica, raft, names, generation.current(), generation.previous());
         final Rules rules = new Rules();
-        final TaskRunner tasks = new TaskRunner(config::settings, catalogs, group::replicationRole);
+        final TaskRunner tasks = new TaskRunner(config::settings, replica.catalogs, group::replicationRole);
         final CutoverService cutovers = new CutoverService(rules, tasks, rebuild::cancel, raft::expectRestarts);
         final ConnectionWatch connections = watchConnections(parts, raft, group);
         final ServerReport.Member self = new ServerReport.Member(
@@ -126,11 +97,7 @@ record LocalFailover(
                 self.node(),
                 settings.pgdata(),
                 parts.host().server().buffers(),
-                new BufferPeers(
-                        self.node(),
-                        parts.run().cluster(),
-                        raft,
-                        parts.network().clients()),
+                new BufferPeers(self.node(), replica.cluster, raft, parts.network().clients()),
                 parts.host().clock());
         final BusyDisk data = new BusyDisk(settings.pgdata());
         final BusyDisk wal = new BusyDisk(settings.pgdata().resolve("pg_wal"));
@@ -169,27 +136,14 @@ record LocalFailover(
                         group::replicationRole));
     }
 
-    private record Group(
-            RaftGroup raft,
-            LeaderAccess access,
-            KnownPeers knownPeers,
-            SlowDisks disks,
-            MemberView memberView,
-            Leader leaderNode,
-            Network network,
-            Supplier<Optional<Store>> store,
-            NodeNames names,
-            IntConsumer transfer,
-            Membership membership,
-            long generation,
-            long previousGeneration)
+    private record Group(Replica replica, RaftGroup raft, NodeNames names, long generation, long previousGeneration)
             implements ClusterAccess {
         private static final long VOTE_NANOS = TimeUnit.SECONDS.toNanos(10);
 
         @Override
         public CompletableFuture<ByteBuffer> report(ByteBuffer server, long timeoutNanos) {
-            final CompletableFuture<ByteBuffer> response = ask(memberView.report(server), timeoutNanos);
-            final CompletableFuture<ByteBuffer> servers = response.thenApply(memberView::answered);
+            final CompletableFuture<ByteBuffer> response = ask(replica.members.report(server), timeoutNanos);
+            final CompletableFuture<ByteBuffer> servers = response.thenApply(replica.members::answered);
             // A report that is canceled must not be repeated.
             servers.whenComplete((answer, failure) -> response.cancel(false));
             return servers;
@@ -197,32 +151,32 @@ record LocalFailover(
 
         @Override
         public CompletableFuture<ByteBuffer> ask(Request request, long timeoutNanos) {
-            return leaderNode.ask(request, timeoutNanos);
+            return replica.askLeader(request, timeoutNanos);
         }
 
         @Override
         public CompletableFuture<ByteBuffer> propose(Request request, long timeoutNanos) {
-            return access.propose(request, timeoutNanos);
+            return replica.access.propose(request, timeoutNanos);
         }
 
         @Override
         public Optional<VersionedRecord> stored() {
-            return store.get().map(Store::failover);
+            return replica.store.get().map(Store::failover);
         }
 
         @Override
         public LeaderLease lease() {
-            return access.lease();
+            return replica.access.lease();
         }
 
         @Override
         public void transferLeadership(int node) {
-            transfer.accept(node);
+            replica.transferIfLeader(node);
         }
 
         @Override
         public CompletableFuture<Boolean> setVote(int node, boolean votes) {
-            return membership
+            return replica.membership
                     .setVote(node, votes, VOTE_NANOS)
                     .handle((answer, failure) ->
                             failure == null && answer.verdict() == Verdict.ANSWERED && Responses.isOk(answer.body()));
@@ -235,7 +189,7 @@ record LocalFailover(
 
         @Override
         public Set<Integer> removed() {
-            return store.get().map(Store::members).orElse(List.of()).stream()
+            return replica.store.get().map(Store::members).orElse(List.of()).stream()
                     .filter(MemberRecord::removed)
                     .map(MemberRecord::node)
                     .collect(Collectors.toSet());
@@ -255,12 +209,12 @@ record LocalFailover(
 
         @Override
         public String replicationRole() {
-            return network.keeper().role();
+            return replica.parts.network().keeper().role();
         }
 
         @Override
         public String foundClusterHint() {
-            return network.existing().hint();
+            return replica.parts.network().existing().hint();
         }
 
         @Override
@@ -275,27 +229,27 @@ record LocalFailover(
 
         @Override
         public long heardNanos(long nowNanos) {
-            return access.lease().isHeld() ? nowNanos : access.voter().logMessageNanos();
+            return replica.access.lease().isHeld() ? nowNanos : replica.access.voter().logMessageNanos();
         }
 
         @Override
         public Set<Integer> silent() {
-            return knownPeers.silent();
+            return replica.knownPeers.silent();
         }
 
         @Override
         public Set<Integer> slowDisks() {
-            return disks.nodes();
+            return replica.slowDisks.nodes();
         }
 
         @Override
         public boolean refusesConnections(int node) {
-            return knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
+            return replica.knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
         }
 
         @Override
         public Obstacle silence(int node) {
-            return knownPeers
+            return replica.knownPeers
                     .failure(node)
                     .map(failure -> new Obstacle(failure.reason(), failure.hint()))
                     .orElse(Obstacle.NONE);

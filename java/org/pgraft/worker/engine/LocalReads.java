@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.pgraft.consensus.backup.Backups;
 import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.node.protocol.AdminRequest;
@@ -20,7 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads this node's log and store for administrators. Thread-safe; does not block the caller.
+ * Reads this node's log and store for administrators, also into a backup or a snapshot. Thread-safe; does not block the
+ * caller.
  *
  * @param slow may block on the disk
  * @param notMember the error while no log or store is open
@@ -29,6 +31,8 @@ record LocalReads(
         RaftGroup raft,
         AppliedIndex applied,
         CurrentStore store,
+        Backups backups,
+        ReadBarrier barrier,
         ConditionWaiter waiter,
         Executor slow,
         Supplier<Failure> notMember) {
@@ -58,6 +62,35 @@ record LocalReads(
             final Optional<Store> open = store.get();
             return open.isPresent() ? open.get().hash(request.revision()) : Responses.error(notMember.get());
         });
+    }
+
+    CompletableFuture<ByteBuffer> backup(AdminRequest.Backup request, long deadlineNanos) {
+        if (request.local()) {
+            return write(request.path(), deadlineNanos);
+        }
+        return barrier.pass(deadlineNanos)
+                .thenCompose(response -> Responses.isOk(response)
+                        ? write(request.path(), deadlineNanos)
+                        : Responses.failed(Errors.backupTimedOut()));
+    }
+
+    private CompletableFuture<ByteBuffer> write(String path, long deadlineNanos) {
+        return store.get()
+                .map(open -> backups.write(open, path, () -> waiter.isExpired(deadlineNanos)))
+                .orElseGet(() -> Responses.failed(notMember.get()));
+    }
+
+    /** Takes a snapshot of this node's store. The response is its log index. */
+    CompletableFuture<ByteBuffer> snapshot() {
+        return store.get()
+                .map(open -> raft.snapshots()
+                        .now(open)
+                        .handle((index, failure) -> failure == null
+                                ? Responses.number(index)
+                                : Responses.error(Errors.wrongState(
+                                        "could not take a snapshot: " + failure.getMessage(),
+                                        "Check the server log for the reason."))))
+                .orElseGet(() -> Responses.failed(notMember.get()));
     }
 
     @FunctionalInterface

@@ -9,29 +9,23 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import org.pgraft.consensus.bootstrap.ExistingCluster;
 import org.pgraft.consensus.bootstrap.HandshakeServer;
 import org.pgraft.consensus.bootstrap.PeerMessageDecoder;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.RaftLeaseQuorum;
-import org.pgraft.consensus.membership.CredentialExchange;
-import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
-import org.pgraft.consensus.peer.SlowDisks;
-import org.pgraft.database.config.ConfigKeeper;
-import org.pgraft.database.prewarm.Prewarmer;
 import org.pgraft.node.identity.IdentityFiles;
 import org.pgraft.node.identity.KnownDirectory;
 import org.pgraft.node.identity.PresentedDirectory;
+import org.pgraft.node.proto.PrewarmProtos.BuffersProto;
 import org.pgraft.node.proto.PrewarmProtos.BuffersRequestProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.Op;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Requests;
-import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.Errors;
 import org.pgraft.store.MemberRecord;
 import org.slf4j.Logger;
@@ -45,71 +39,57 @@ import org.slf4j.LoggerFactory;
 final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(PeerRequestHandler.class);
 
-    private final int self;
-    private final String clusterId;
-    private final BootClock clock;
-    private final ExistingCluster existing;
+    private final Replica replica;
+    private final RaftGroup raft;
+    private final Function<PeerMessage, Answer> raftMessages;
     private final IdentityFiles identity;
     private final HandshakeServer handshakeServer;
-    private final Function<PeerMessage, Answer> raftMessages;
-    private final RaftGroup raft;
-    private final CurrentStore store;
-    private final KnownPeers knownPeers;
-    private final SlowDisks slowDisks;
-    private final LeaderAccess access;
-    private final LeaderRequestHandler leaderRequests;
-    private final MemberRegistration memberRegistration;
-    private final CredentialExchange credentials;
-    private final ConfigKeeper config;
-    private final CatalogPeers catalogs;
-    private final Prewarmer prewarmer;
 
     /** The response to the last join request that started this node's Raft group, which takes a moment. */
     private CompletableFuture<Answer> joining = CompletableFuture.completedFuture(null);
 
-    PeerRequestHandler(
-            Replica.Parts parts,
-            RaftGroup raft,
-            Function<PeerMessage, Answer> raftMessages,
-            CurrentStore store,
-            KnownPeers knownPeers,
-            SlowDisks slowDisks,
-            LeaderAccess access,
-            LeaderRequestHandler leaderRequests,
-            MemberRegistration memberRegistration,
-            CredentialExchange credentials,
-            ConfigKeeper config,
-            CatalogPeers catalogs,
-            Prewarmer prewarmer) {
-        this.self = parts.settings().nodeId();
-        this.clusterId = parts.settings().clusterId();
-        this.clock = parts.host().clock();
-        this.existing = parts.network().existing();
-        this.identity = parts.run().identity();
-        this.handshakeServer = new HandshakeServer(self, identity, parts.run().joinVerifier());
+    PeerRequestHandler(Replica replica, Function<PeerMessage, Answer> raftMessages) {
+        this.replica = replica;
+        this.raft = replica.raft;
         this.raftMessages = raftMessages;
-        this.raft = raft;
-        this.store = store;
-        this.knownPeers = knownPeers;
-        this.slowDisks = slowDisks;
-        this.access = access;
-        this.leaderRequests = leaderRequests;
-        this.memberRegistration = memberRegistration;
-        this.credentials = credentials;
-        this.config = config;
-        this.catalogs = catalogs;
-        this.prewarmer = prewarmer;
+        this.identity = replica.parts.run().identity();
+        this.handshakeServer =
+                new HandshakeServer(replica.self, identity, replica.parts.run().joinVerifier());
     }
 
     @Override
-    public void contactedBy(int member) {
-        existing.contactedBy(member);
+    public CompletionStage<Answer> answer(PeerMessage message, long timeoutNanos) throws PgraftException {
+        return switch (message.kind()) {
+            case LEASE -> answered(confirmLease());
+            case FORWARD -> forwarded(message.from(), message.body());
+            case EXECUTE -> execute(message.from(), message.body(), timeoutNanos);
+            case VOTE, SNAPSHOT, START_ELECTION -> answered(raftMessages.apply(message));
+            case SLOW_DISK -> {
+                replica.slowDisks.reported(message.from());
+                yield answered(Answer.of(Verdict.ANSWERED));
+            }
+            default ->
+                isMember(message.from())
+                        ? answerMember(message)
+                        : answered(Answer.refused("the sender is not a member"));
+        };
+    }
+
+    private CompletionStage<Answer> answerMember(PeerMessage message) throws PgraftException {
+        final ByteBuffer body = message.body();
+        return switch (message.kind()) {
+            case CREDENTIALS -> answered(replica.credentials.receive(body));
+            case CONFIG -> replica.config.answer(body).thenApply(response -> new Answer(Verdict.ANSWERED, response));
+            case CATALOG -> replica.catalogs.answer(body);
+            case BUFFERS -> answered(buffers(message.from(), body));
+            default -> throw new IllegalArgumentException("no handler for " + message.kind());
+        };
     }
 
     @Override
     public Answer hello(int from, PresentedDirectory shown, boolean participates) {
         if (participates) {
-            knownPeers.starting(from);
+            replica.knownPeers.starting(from);
         }
         if (!raft.isOpen()) {
             return handshakeServer.answerWithoutLog(from, shown, participates);
@@ -119,7 +99,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
                 shown,
                 participates,
                 raft.members().keySet(),
-                store.complete().flatMap(open -> open.member(from)).map(PeerRequestHandler::known));
+                replica.store.complete().flatMap(open -> open.member(from)).map(PeerRequestHandler::known));
     }
 
     static KnownDirectory known(MemberRecord member) {
@@ -129,12 +109,14 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     /** Synchronized, because join requests of two leaders, or repeated ones, may overlap. */
     @Override
     public synchronized CompletionStage<Answer> join(int asNode, String clusterId, Optional<UUID> removed) {
+        final int self = replica.self;
+        final String ownId = replica.settings.clusterId();
         if (asNode != self) {
             return answered(Answer.refused("the node that listens there is node " + self + ", not node " + asNode));
         }
-        if (!clusterId.equals(this.clusterId)) {
+        if (!clusterId.equals(ownId)) {
             return answered(Answer.refused(
-                    "the server is configured for cluster \"" + this.clusterId + "\", not \"" + clusterId + "\""));
+                    "the server is configured for cluster \"" + ownId + "\", not \"" + clusterId + "\""));
         }
         if (!joining.isDone()) {
             return joining;
@@ -166,7 +148,7 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private Answer becomeMember(Optional<UUID> removed) {
         try {
             identity.becomeMember(removed);
-            return new Answer(Verdict.ANSWERED, memberRegistration.entry().encode());
+            return new Answer(Verdict.ANSWERED, replica.memberRegistration.entry().encode());
         } catch (IOException e) {
             return Answer.refused("the server could not write its identity: " + e);
         }
@@ -179,32 +161,30 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
      * @return the term
      */
     long confirmTerm(long receivedNanos) {
-        return access.voter().confirm(raft::openTerm, receivedNanos).term();
+        return replica.access.voter().confirm(raft::openTerm, receivedNanos).term();
     }
 
-    @Override
-    public Answer confirmLease() {
+    private Answer confirmLease() {
         final UUID directory = identity.identity().directory();
         return raft.isOpen()
-                ? RaftLeaseQuorum.answer(access.voter().confirm(raft::currentTerm), clock.nanos(), directory)
-                : RaftLeaseQuorum.refusal(self, directory);
+                ? RaftLeaseQuorum.answer(
+                        replica.access.voter().confirm(raft::currentTerm), replica.clock.nanos(), directory)
+                : RaftLeaseQuorum.refusal(replica.self, directory);
     }
 
-    @Override
-    public CompletionStage<Answer> forwarded(int from, ByteBuffer batch) {
+    private CompletionStage<Answer> forwarded(int from, ByteBuffer batch) {
         return isMember(from)
-                ? access.log().appendForwarded(batch).whenComplete((answer, failure) -> raft.awaited(from))
+                ? replica.access.log().appendForwarded(batch).whenComplete((answer, failure) -> raft.awaited(from))
                 : answered(Answer.of(Verdict.NOT_LEADER));
     }
 
-    @Override
-    public CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos) {
+    private CompletionStage<Answer> execute(int from, ByteBuffer request, long timeoutNanos) {
         if (!isMember(from)) {
             return answered(Answer.of(Verdict.NOT_LEADER));
         }
         final boolean isBarrier =
                 Requests.peek(request).filter(Op.Leader.BARRIER::equals).isPresent();
-        final CompletionStage<Answer> answer = leaderRequests.execute(request, timeoutNanos);
+        final CompletionStage<Answer> answer = replica.leaderRequests.execute(request, timeoutNanos);
         if (isBarrier) {
             raft.awaited(from);
         }
@@ -212,43 +192,14 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     }
 
     @Override
-    public Answer raft(PeerMessage message) {
-        return raftMessages.apply(message);
-    }
-
-    @Override
     public Answer members(Map<Integer, String> announced) {
         return new Answer(Verdict.ANSWERED, KnownPeers.encode(raft.members().keySet()));
     }
 
-    @Override
-    public void slowDisk(int from) {
-        slowDisks.reported(from);
-    }
-
-    @Override
-    public Answer credentials(int from, ByteBuffer body) {
-        return isMember(from) ? credentials.receive(body) : Answer.refused("the sender is not a member");
-    }
-
-    @Override
-    public CompletionStage<Answer> config(int from, ByteBuffer body) throws PgraftException {
-        return isMember(from)
-                ? config.answer(body).thenApply(response -> new Answer(Verdict.ANSWERED, response))
-                : answered(Answer.refused("the sender is not a member"));
-    }
-
-    @Override
-    public CompletionStage<Answer> catalog(int from, ByteBuffer body) throws PgraftException {
-        return isMember(from) ? catalogs.answer(body) : answered(Answer.refused("the sender is not a member"));
-    }
-
-    @Override
-    public Answer buffers(int from, ByteBuffer body) throws PgraftException {
+    private Answer buffers(int from, ByteBuffer body) throws PgraftException {
         final BuffersRequestProto request = Messages.decode(body, BuffersRequestProto.parser(), "request");
-        return isMember(from)
-                ? new Answer(Verdict.ANSWERED, Messages.encode(prewarmer.answer(from, request).toBuilder()))
-                : Answer.refused("the sender is not a member");
+        final BuffersProto blocks = replica.failover.prewarmer().answer(from, request);
+        return new Answer(Verdict.ANSWERED, Messages.encode(blocks.toBuilder()));
     }
 
     /** Rejects removed nodes, which may not know yet that they were removed. */

@@ -3,15 +3,9 @@ package org.pgraft.worker.engine;
 import java.io.IOException;
 import java.nio.file.attribute.FileTime;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
 import org.pgraft.consensus.group.RaftHealth;
-import org.pgraft.consensus.membership.MemberRegistration;
-import org.pgraft.consensus.peer.SlowDisks;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.runtime.BootClock;
 import org.pgraft.store.Store;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -22,22 +16,8 @@ import org.slf4j.LoggerFactory;
  * sessions. They also report a slow disk.
  *
  * <p>Runs on the engine's thread for slow work.
- *
- * @param running whether the engine still runs
- * @param failed receives errors that must stop the engine
  */
-record PeriodicTasks(
-        int self,
-        CurrentStore store,
-        AutoCompactor autoCompactor,
-        MemberRegistration memberRegistration,
-        RaftHealth health,
-        SlowDisks slowDisks,
-        ReadBarrier barrier,
-        BootClock clock,
-        ScheduledExecutorService slow,
-        BooleanSupplier running,
-        Consumer<Throwable> failed) {
+record PeriodicTasks(Replica replica, RaftHealth health) {
     private static final Logger LOG = LoggerFactory.getLogger(PeriodicTasks.class);
     private static final long INTERVAL_MILLIS = 1000;
     private static final long READERS_MILLIS = 60_000;
@@ -53,29 +33,35 @@ record PeriodicTasks(
     }
 
     private void each(long millis, Runnable task) {
-        slow.scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
+        replica.parts.threads().slow().scheduleWithFixedDelay(task, millis, millis, TimeUnit.MILLISECONDS);
     }
 
     private void check() {
         checkStore();
-        health.termFailure().filter(found -> running.getAsBoolean()).ifPresent(failed);
-        slowDisks.check();
+        health.termFailure().ifPresent(this::fail);
+        replica.slowDisks.check();
+    }
+
+    private void fail(Throwable cause) {
+        if (replica.parts.running().getAsBoolean()) {
+            replica.parts.failed().accept(cause);
+        }
     }
 
     private void checkStore() {
-        final Optional<Store> open = store.get();
+        final Optional<Store> open = replica.store.get();
         // Reads and copies can also find a corrupted store. Without this check, a leader without writes would keep
         // running.
-        open.flatMap(Store::failure).filter(found -> running.getAsBoolean()).ifPresent(failed);
-        open.ifPresent(autoCompactor::consider);
-        open.ifPresent(found -> autoCompactor.compactByAge(found, clock.nanos()));
-        open.map(Store::version).ifPresent(memberRegistration::recordVersion);
-        open.flatMap(found -> found.member(self)).ifPresent(memberRegistration::refuseCopies);
+        open.flatMap(Store::failure).ifPresent(this::fail);
+        open.ifPresent(replica.autoCompactor::consider);
+        open.ifPresent(found -> replica.autoCompactor.compactByAge(found, replica.clock.nanos()));
+        open.map(Store::version).ifPresent(replica.memberRegistration::recordVersion);
+        open.flatMap(found -> found.member(replica.self)).ifPresent(replica.memberRegistration::refuseCopies);
     }
 
     /** A killed session that was reading the store prevents LMDB from reusing the pages it saw. */
     private void clearStaleReaders() {
-        final int cleared = store.get().map(Store::clearStaleReaders).orElse(0);
+        final int cleared = replica.store.get().map(Store::clearStaleReaders).orElse(0);
         if (cleared > 0) {
             LOG.info("cleared {} stale readers of the store", cleared);
         }
@@ -95,12 +81,12 @@ record PeriodicTasks(
      * succeeds.
      */
     private void showStore() {
-        if (!store.isHidden() || !running.getAsBoolean()) {
+        if (!replica.store.isHidden() || !replica.parts.running().getAsBoolean()) {
             return;
         }
-        barrier.pass(clock.nanos() + CATCH_UP_NANOS).thenAccept(response -> {
-            if (!Responses.isOk(response) && running.getAsBoolean()) {
-                slow.schedule(this::showStore, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+        replica.barrier.pass(replica.clock.nanos() + CATCH_UP_NANOS).thenAccept(response -> {
+            if (!Responses.isOk(response) && replica.parts.running().getAsBoolean()) {
+                replica.parts.threads().slow().schedule(this::showStore, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             }
         });
     }

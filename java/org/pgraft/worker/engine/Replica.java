@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -26,7 +25,6 @@ import org.pgraft.consensus.membership.JoinRequest;
 import org.pgraft.consensus.membership.MemberKeeper;
 import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.membership.Membership;
-import org.pgraft.consensus.membership.MembershipEvents;
 import org.pgraft.consensus.membership.NodeJoin;
 import org.pgraft.consensus.peer.KnownPeers;
 import org.pgraft.consensus.peer.MovedMembers;
@@ -38,9 +36,6 @@ import org.pgraft.consensus.ratis.RatisServer;
 import org.pgraft.database.config.ConfigKeeper;
 import org.pgraft.database.config.ConfigRequests;
 import org.pgraft.database.config.ConfigStore;
-import org.pgraft.database.health.status.FailoverOverview;
-import org.pgraft.database.health.status.ServerHealth;
-import org.pgraft.database.sites.SiteLag;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.AppliedIndex;
@@ -69,11 +64,12 @@ import org.slf4j.LoggerFactory;
  * group.
  *
  * <p>The constructor creates the components, each after those that it uses. All of them exist when {@link #start} opens
- * the log, and the threads of the Raft group start to call them.
+ * the log, and the threads of the Raft group start to call them. The classes that connect many components get the
+ * replica itself, and read its fields.
  *
  * <p>Threads: threads that hold the engine's monitor call the constructor, {@link #start}, {@link #begin} and
- * {@link #close}, in this order; these block. The worker's main thread calls {@link #overdue}. Any thread may call the
- * other methods, which do not block. The class has no locks.
+ * {@link #close}, in this order; these block. Any thread may call the other methods, which do not block. The class has
+ * no locks.
  */
 final class Replica implements SurvivingNode.Running {
     private static final Logger LOG = LoggerFactory.getLogger(Replica.class);
@@ -102,31 +98,38 @@ final class Replica implements SurvivingNode.Running {
             BooleanSupplier running,
             Consumer<Throwable> failed) {}
 
-    private final Parts parts;
-    private final Settings settings;
-    private final int self;
-    private final UUID cluster;
-    private final CurrentStore store;
+    final Parts parts;
+    final Settings settings;
+    final int self;
+    final UUID cluster;
+    final BootClock clock;
+    final NodeLabels labels = new NodeLabels(this::nameOf);
+    final AppliedIndex applied = new AppliedIndex();
+    final PeerStatusTable peerStatus = new PeerStatusTable();
+    final CurrentStore store;
+    final RaftGroup raft;
+    final KnownPeers knownPeers;
+    final SlowDisks slowDisks;
+    final MemberView members;
+    final LeaderAccess access;
+    final Membership membership;
+    final MemberRegistration memberRegistration;
+    final ConfigKeeper config;
+    final CatalogPeers catalogs;
+    final LocalFailover failover;
+    final Lessor lessor;
+    final AutoCompactor autoCompactor;
+    final LeaderRequestHandler leaderRequests;
+    final LeaderClient leader;
+    final ReadBarrier barrier;
+    final CredentialExchange credentials;
+    final RequestRouter requestRouter;
+    final LeaderEvents leaders;
+    final StatusReporter reporter;
+    final Watchdog watchdog;
     private final RatisServer server;
-    private final RaftGroup raft;
-    private final KnownPeers knownPeers;
     private final DiskSpeed disk;
-    private final SlowDisks slowDisks;
-    private final LeaderAccess access;
-    private final Membership membership;
-    private final MemberRegistration memberRegistration;
     private final MemberKeeper memberKeeper;
-    private final ConfigKeeper config;
-    private final LocalFailover failover;
-    private final LeaderClient leaderClient;
-    private final ReadBarrier barrier;
-    private final RequestRouter requestRouter;
-    private final AutoCompactor autoCompactor;
-    private final LeaderEvents leaders;
-    private final StatusReporter reporter;
-    private final Watchdog watchdog;
-    private final PeerRequestHandler peerRequests;
-    private final EngineEvents events;
 
     /** Creates a replica without starting it. Fails if the disk does. */
     Replica(Parts parts) throws IOException {
@@ -134,13 +137,12 @@ final class Replica implements SurvivingNode.Running {
         this.settings = parts.settings();
         this.self = settings.nodeId();
         this.cluster = parts.run().cluster();
+        this.clock = parts.host().clock();
         final Host host = parts.host();
-        final BootClock clock = host.clock();
         final Threads threads = parts.threads();
         final PeerClients clients = parts.network().clients();
 
         // the log and the store
-        final AppliedIndex applied = new AppliedIndex();
         store = new CurrentStore(host.sink(), () -> {
             host.storeChanged().run();
             host.wakeWorker().run();
@@ -165,11 +167,9 @@ final class Replica implements SurvivingNode.Running {
         raft = server.group();
 
         // the other members, and the leader
-        final PeerStatusTable peerStatus = new PeerStatusTable();
         knownPeers = new KnownPeers(self, cluster, raft::members, clients, clock);
         slowDisks = new SlowDisks(self, cluster, disk, parts.files().root(), raft::members, clients, clock);
-        final MemberView members =
-                new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
+        members = new MemberView(self, raft, store::get, applied, peerStatus, clock, settings.electionTimeoutMillis());
         access = LeaderAccess.create(parts, raft, store::get, applied, peerStatus);
         final IntFunction<Optional<MemberRecord>> memberTable = this::member;
         final NodeJoin join = new NodeJoin(
@@ -202,22 +202,9 @@ final class Replica implements SurvivingNode.Running {
         // failover, and what only the leader does
         final ConfigStore configStore = new ConfigStore(store::get, this::catchUp, access::propose);
         config = new ConfigKeeper(settings, configStore, host.server(), host.eventSink(), clock);
-        final CatalogPeers catalogs =
-                new CatalogPeers(self, cluster, raft, clients, settings.pgdata(), new NodeLabels(this::nameOf));
-        failover = LocalFailover.create(
-                parts,
-                raft,
-                store::get,
-                access,
-                knownPeers,
-                slowDisks,
-                members,
-                config,
-                catalogs,
-                this::askLeader,
-                this::transferIfLeader,
-                membership);
-        final Lessor lessor = new Lessor(
+        catalogs = new CatalogPeers(self, cluster, raft, clients, settings.pgdata(), labels);
+        failover = LocalFailover.create(this);
+        lessor = new Lessor(
                 store::get,
                 () -> access.lease().heldTerm(clock.nanos()),
                 access.internal()::appendAsLeader,
@@ -231,7 +218,7 @@ final class Replica implements SurvivingNode.Running {
                 settings.maxStoreBytes());
         final OperatorRequestHandler operators =
                 new OperatorRequestHandler(settings, failover.service(), failover.names(), failover.group()::voters);
-        final LeaderRequestHandler leaderRequests = new LeaderRequestHandler(
+        leaderRequests = new LeaderRequestHandler(
                 store::get, applied, members, membership, lessor, failover.service(), operators, access.log());
         memberKeeper = new MemberKeeper(
                 members::asLeader,
@@ -241,76 +228,23 @@ final class Replica implements SurvivingNode.Running {
                 leaderRequests);
 
         // requests and events
-        leaderClient = new LeaderClient(access.log(), access.lease(), clock, threads.routing(), leaderRequests);
+        leader = new LeaderClient(access.log(), access.lease(), clock, threads.routing(), leaderRequests);
         final ConditionWaiter waiter = new ConditionWaiter(clock, threads.routing());
-        barrier = new ReadBarrier(leaderClient, applied, store, waiter);
-        final CredentialExchange credentials =
-                new CredentialExchange(self, cluster, parts.network().keeper(), raft, clients, failover.names());
-        requestRouter = RequestRouter.create(
-                parts,
-                raft,
-                store,
-                applied,
-                access,
-                leaderClient,
-                operators,
-                memberRegistration,
-                credentials,
-                new ConfigRequests(
-                        settings.failover().enabled(),
-                        configStore,
-                        new ConfigPeers(self, cluster, raft, clients, this::askLeader, config),
-                        clock),
-                waiter,
-                barrier);
-        peerRequests = new PeerRequestHandler(
-                parts,
-                raft,
-                server::answer,
-                store,
-                knownPeers,
-                slowDisks,
-                access,
-                leaderRequests,
-                memberRegistration,
-                credentials,
-                config,
-                catalogs,
-                failover.prewarmer());
-        final NodeLabels labels = new NodeLabels(this::nameOf);
+        barrier = new ReadBarrier(leader, applied, store, waiter);
+        credentials = new CredentialExchange(self, cluster, parts.network().keeper(), raft, clients, failover.names());
+        final ConfigRequests configRequests =
+                new ConfigRequests(settings.failover().enabled(), configStore, new ConfigPeers(this, clients), clock);
+        requestRouter = RequestRouter.create(this, operators, configRequests, waiter);
         leaders = new LeaderEvents(host.eventSink(), labels);
-        reporter = new StatusReporter(
-                self,
-                settings.clusterId(),
-                raft,
-                store::get,
-                applied,
-                members,
-                access.requestCounters(),
-                access.lease());
+        reporter = new StatusReporter(this);
         final BusyDisk busyDisk = new BusyDisk(parts.files().root());
         access.stall().observe(failover.service()::isWorkingPrimary, busyDisk);
         watchdog = new Watchdog(clock, settings.hangTimeoutMillis(), busyDisk);
-        events = new EngineEvents(
-                parts,
-                raft,
-                store,
-                leaders,
-                new MembershipEvents(host.eventSink(), labels),
-                access.lease(),
-                peerStatus,
-                reporter,
-                memberRegistration,
-                autoCompactor,
-                lessor,
-                failover.service(),
-                config);
     }
 
     /** The leader can be this node. Then its own failover answers, so the two refer to each other. */
-    private CompletableFuture<ByteBuffer> askLeader(Request request, long timeoutNanos) {
-        return leaderClient.execute(
-                request.encode(), parts.host().clock().nanos() + timeoutNanos, LeaderClient.Policy.read());
+    CompletableFuture<ByteBuffer> askLeader(Request request, long timeoutNanos) {
+        return leader.execute(request.encode(), clock.nanos() + timeoutNanos, LeaderClient.Policy.read());
     }
 
     private CompletableFuture<ByteBuffer> catchUp(long deadlineNanos) {
@@ -320,12 +254,12 @@ final class Replica implements SurvivingNode.Running {
     private void leaveSlowDisk(int node) {
         LOG.warn(
                 "transferring leadership to {}, because an fsync takes longer than pgraft.fsync_timeout",
-                new NodeLabels(this::nameOf).of(node));
+                labels.of(node));
         transferIfLeader(node);
     }
 
     /** A leader that has released its lease is already transferring the leadership. */
-    private void transferIfLeader(int node) {
+    void transferIfLeader(int node) {
         if (access.lease().isRenewing()) {
             membership.transferLeadership(node, transferTimeoutNanos());
         }
@@ -338,12 +272,13 @@ final class Replica implements SurvivingNode.Running {
 
     /** Opens the log, the store and the peer port. From now on, this node votes and follows the leader. */
     void start() throws IOException {
+        final PeerRequestHandler peerRequests = new PeerRequestHandler(this, server::answer);
         server.start(
-                events,
+                new EngineEvents(this),
                 new RatisServer.Peers(
                         parts.network().port(),
                         parts.network().clients(),
-                        new PeerMessageDecoder(cluster, peerRequests),
+                        new PeerMessageDecoder(cluster, parts.network().existing(), peerRequests),
                         knownPeers::include,
                         parts.network().existing()::contactedBy,
                         peerRequests::confirmTerm));
@@ -368,19 +303,7 @@ final class Replica implements SurvivingNode.Running {
         failover.service().begin(parts.threads().leasing());
         settings.membersFile()
                 .ifPresent(file -> memberKeeper.begin(file, parts.threads().slow()));
-        new PeriodicTasks(
-                        self,
-                        store,
-                        autoCompactor,
-                        memberRegistration,
-                        raft.health(),
-                        slowDisks,
-                        barrier,
-                        parts.host().clock(),
-                        parts.threads().slow(),
-                        parts.running(),
-                        parts.failed())
-                .begin();
+        new PeriodicTasks(this, raft.health()).begin();
     }
 
     /** Repeated, because the log is applied only when there is a leader. */
@@ -392,8 +315,8 @@ final class Replica implements SurvivingNode.Running {
 
     /** A leader without its lease may be isolated, so it contacts the others, too. */
     private void contactWithoutLeader() {
-        final int leader = raft.leader();
-        if ((leader == 0 || (leader == self && !access.lease().isHeld())) && raft.isMember()) {
+        final int known = raft.leader();
+        if ((known == 0 || (known == self && !access.lease().isHeld())) && raft.isMember()) {
             knownPeers.contactMembers();
         } else {
             knownPeers.endContact();
@@ -406,11 +329,6 @@ final class Replica implements SurvivingNode.Running {
             raft.prepareLeadership();
             parts.run().repair().guard().contactSilent(raft);
         }
-    }
-
-    /** See {@link Engine#submit}. */
-    CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
-        return requestRouter.submit(request, deadlineNanos);
     }
 
     /** The record of a node in the member table, with its present address. */
@@ -435,7 +353,7 @@ final class Replica implements SurvivingNode.Running {
             return access.lease().isHeld();
         }
         // The connection can work in one direction only.
-        final long silentNanos = parts.host().clock().nanos() - access.voter().logMessageNanos();
+        final long silentNanos = clock.nanos() - access.voter().logMessageNanos();
         return failover.service().isAnswered()
                 || (raft.leader() != 0
                         && silentNanos < TimeUnit.MILLISECONDS.toNanos(settings.electionTimeoutMillis()));
@@ -448,53 +366,9 @@ final class Replica implements SurvivingNode.Running {
         raft.log().orElseThrow(closed).copy(store.get().orElseThrow(closed), directory);
     }
 
-    List<SiteLag> siteLags() {
-        return failover.service().siteLags();
-    }
-
     @Override
     public RaftGroup raft() {
         return raft;
-    }
-
-    LeaderAccess access() {
-        return access;
-    }
-
-    ConfigKeeper config() {
-        return config;
-    }
-
-    StatusReporter reporter() {
-        return reporter;
-    }
-
-    /** Reports an event if there is no leader any more. */
-    void checkLeader() {
-        leaders.check(raft::leader);
-    }
-
-    /** See {@link Engine#serverHealth}. */
-    Optional<ServerHealth> serverHealth() {
-        return settings.failover().enabled() ? Optional.of(failover.service().health()) : Optional.empty();
-    }
-
-    /** See {@link Engine#followedPrimary}. */
-    String followedPrimary() {
-        return serverHealth()
-                .flatMap(health -> health.followed(settings.nodeId()))
-                .map(failover.names()::apply)
-                .orElse("");
-    }
-
-    /** See {@link Engine#failoverOverview}. */
-    CompletableFuture<FailoverOverview> failoverOverview(long timeoutNanos) {
-        return failover.service().overview(timeoutNanos);
-    }
-
-    /** See {@link Engine#overdue}. */
-    Optional<String> overdue() {
-        return watchdog.overdue();
     }
 
     /** Applies the settings that can change while the engine runs. */
@@ -537,7 +411,7 @@ final class Replica implements SurvivingNode.Running {
         }
     }
 
-    private String nameOf(int node) {
+    String nameOf(int node) {
         return failover.names().apply(node);
     }
 }

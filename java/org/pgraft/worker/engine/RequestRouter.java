@@ -7,11 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import org.pgraft.consensus.backup.ClusterInit;
 import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.consensus.membership.CredentialExchange;
-import org.pgraft.consensus.membership.MemberRegistration;
 import org.pgraft.consensus.proposal.LeaderClient;
 import org.pgraft.consensus.proposal.PendingProposal;
-import org.pgraft.consensus.proposal.ProposalQueue;
 import org.pgraft.database.config.ConfigRequests;
 import org.pgraft.database.health.connections.NewConnections;
 import org.pgraft.node.protocol.AdminRequest;
@@ -21,10 +18,8 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.ConditionWaiter;
 import org.pgraft.node.runtime.Errors;
-import org.pgraft.node.runtime.RequestCounters;
 import org.pgraft.shared.version.Version;
 import org.pgraft.store.Store;
 
@@ -35,61 +30,45 @@ import org.pgraft.store.Store;
  * <p>Thread-safe, stateless, does not block. Every response completes normally.
  */
 record RequestRouter(
-        RaftGroup raft,
-        CurrentStore store,
-        ProposalQueue proposals,
-        LeaderClient leader,
+        Replica replica,
         OperatorRequestHandler operators,
-        ReadBarrier barrier,
         InitRequestHandler init,
-        BackupRequestHandler backups,
         LocalReads reads,
         SelfTest selfTest,
-        CredentialExchange credentials,
-        ConfigRequests config,
-        RequestCounters counters) {
+        ConfigRequests config) {
     /** The operations of a node that is not a member of a cluster. */
-    private static final Set<Op> WITHOUT_CLUSTER =
-            Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.BACKUP_VERIFY, Op.Local.CHECK_PORT);
+    private static final Set<Op> WITHOUT_CLUSTER = Set.of(Op.Local.INIT, Op.Local.RESTORE, Op.Local.CHECK_PORT);
 
     /** Creates the handlers of the requests that this node carries out itself. */
     static RequestRouter create(
-            Replica.Parts parts,
-            RaftGroup raft,
-            CurrentStore store,
-            AppliedIndex applied,
-            LeaderAccess access,
-            LeaderClient leader,
-            OperatorRequestHandler operators,
-            MemberRegistration memberRegistration,
-            CredentialExchange credentials,
-            ConfigRequests config,
-            ConditionWaiter waiter,
-            ReadBarrier barrier) {
+            Replica replica, OperatorRequestHandler operators, ConfigRequests config, ConditionWaiter waiter) {
+        final Replica.Parts parts = replica.parts;
+        final RaftGroup raft = replica.raft;
+        final CurrentStore store = replica.store;
         final Executor slow = parts.threads().slow();
         final ClusterInit clusterInit = new ClusterInit(
                 parts.settings(),
                 raft,
                 parts.run().identity(),
                 parts.run().storage(),
-                memberRegistration,
+                replica.memberRegistration,
                 parts.backups());
         return new RequestRouter(
-                raft,
-                store,
-                access.queue(),
-                leader,
+                replica,
                 operators,
-                barrier,
                 new InitRequestHandler(
-                        raft, clusterInit, parts.network().existing(), access.lease()::isHeld, waiter, slow),
-                new BackupRequestHandler(
-                        parts.backups(), raft, store, barrier, parts.host().clock(), clusterInit::notMember),
-                new LocalReads(raft, applied, store, waiter, slow, clusterInit::notMember),
-                new SelfTest(parts.settings().dataDir(), store::get, leader, slow),
-                credentials,
-                config,
-                access.requestCounters());
+                        raft, clusterInit, parts.network().existing(), replica.access.lease()::isHeld, waiter, slow),
+                new LocalReads(
+                        raft,
+                        replica.applied,
+                        store,
+                        parts.backups(),
+                        replica.barrier,
+                        waiter,
+                        slow,
+                        clusterInit::notMember),
+                new SelfTest(parts.settings().dataDir(), store::get, replica.leader, slow),
+                config);
     }
 
     CompletableFuture<ByteBuffer> submit(ByteBuffer bytes, long deadlineNanos) {
@@ -100,7 +79,7 @@ record RequestRouter(
             return Responses.failed(e.failure());
         }
         final Op op = request.op();
-        if (!raft.isOpen() && !WITHOUT_CLUSTER.contains(op)) {
+        if (!replica.raft.isOpen() && !WITHOUT_CLUSTER.contains(op)) {
             return Responses.failed(init.notMember());
         }
         if (op.access() == Op.Access.ENGINE) {
@@ -114,7 +93,7 @@ record RequestRouter(
         if (op instanceof Op.Local local) {
             response = handle(local, request, deadlineNanos);
         } else if (op instanceof Op.Membership) {
-            response = leader.execute(bytes, deadlineNanos, policy(request));
+            response = replica.leader.execute(bytes, deadlineNanos, policy(request));
         } else {
             response = ask((Op.Leader) op, bytes, deadlineNanos);
         }
@@ -122,7 +101,7 @@ record RequestRouter(
     }
 
     private ByteBuffer counted(ByteBuffer response) {
-        counters.answered(response);
+        replica.access.requestCounters().answered(response);
         return response;
     }
 
@@ -134,17 +113,18 @@ record RequestRouter(
         }
         final CompletableFuture<ByteBuffer> response = new CompletableFuture<>();
         final boolean alone = op == Op.Log.LOG_APPEND || op == Op.Log.CONFIRM_VERSION;
-        proposals.submit(new PendingProposal(bytes, alone, deadlineNanos, response));
+        replica.access.queue().submit(new PendingProposal(bytes, alone, deadlineNanos, response));
         return response;
     }
 
     /** Keeps requests out of the log that could stop a member. The store can be behind, but its version never falls. */
     private void checkVersion(Op.Log op, Request request) throws PgraftException {
-        if (op.since().isAfter(store.get().map(Store::version).orElse(Version.V1_0))) {
+        if (op.since().isAfter(replica.store.get().map(Store::version).orElse(Version.V1_0))) {
             throw new PgraftException(Errors.notConfirmed(op));
         }
         if (request instanceof AdminRequest.ConfirmVersion confirm) {
-            store.get()
+            replica.store
+                    .get()
                     .orElseThrow(() -> new PgraftException(Errors.installingSnapshot()))
                     .requireMembersOf(confirm.version());
             confirm.requireKnown();
@@ -153,12 +133,14 @@ record RequestRouter(
 
     private CompletableFuture<ByteBuffer> ask(Op.Leader op, ByteBuffer bytes, long deadlineNanos) {
         return switch (op) {
-            case RANGE -> leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read());
+            case RANGE -> replica.leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read());
             case LEASE_KEEP_ALIVE, LEASE_LIST, LEASE_KEYS ->
-                leader.execute(bytes, deadlineNanos, LeaderClient.Policy.ttlLease());
+                replica.leader.execute(bytes, deadlineNanos, LeaderClient.Policy.ttlLease());
             case FAILOVER_STATUS, FAILOVER_HISTORY, CUTOVER_STATUS ->
-                leader.execute(bytes, deadlineNanos, LeaderClient.Policy.read()).thenApply(operators::explained);
-            case BARRIER -> barrier.pass(deadlineNanos);
+                replica.leader
+                        .execute(bytes, deadlineNanos, LeaderClient.Policy.read())
+                        .thenApply(operators::explained);
+            case BARRIER -> replica.barrier.pass(deadlineNanos);
             case STATUS_REPORT -> throw new IllegalArgumentException(op + " is not a request of sessions");
         };
     }
@@ -180,12 +162,11 @@ record RequestRouter(
             case LOG_WAIT -> reads.await((AdminRequest.LogWait) request, deadlineNanos);
             case LOG_LIST -> reads.entries((AdminRequest.LogList) request);
             case HASH -> reads.hash((AdminRequest.Hash) request);
-            case SNAPSHOT -> backups.snapshot();
-            case BACKUP -> backups.backup((AdminRequest.Backup) request, deadlineNanos);
-            case BACKUP_VERIFY -> backups.verify((AdminRequest.BackupVerify) request, deadlineNanos);
-            case SEND_CREDENTIALS -> credentials.send();
+            case SNAPSHOT -> reads.snapshot();
+            case BACKUP -> reads.backup((AdminRequest.Backup) request, deadlineNanos);
+            case SEND_CREDENTIALS -> replica.credentials.send();
             case CONFIG_CHANGE, CONFIG_STATUS, CONFIG_HISTORY -> config.submit((ConfigRequest) request, deadlineNanos);
-            case RECOVER -> throw new IllegalArgumentException("the engine itself carries out " + op);
+            case RECOVER, BACKUP_VERIFY -> throw new IllegalArgumentException("the engine itself carries out " + op);
             case CHECK_PORT -> checkPort((AdminRequest.CheckPort) request);
             case TEST -> selfTest.run(deadlineNanos);
             // The worker carries it out: only the worker knows the server log.

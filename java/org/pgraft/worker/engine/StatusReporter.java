@@ -2,13 +2,10 @@ package org.pgraft.worker.engine;
 
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.consensus.group.LogReader;
 import org.pgraft.consensus.group.RaftGroup;
-import org.pgraft.consensus.lease.LeaderLease;
 import org.pgraft.consensus.peer.PeerStatusTable;
-import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.Counters;
 import org.pgraft.node.runtime.EngineStatus.Phase;
@@ -21,34 +18,13 @@ import org.pgraft.store.StoreStats;
 
 /** Collects the current status of this node. Thread-safe; does not block. */
 final class StatusReporter {
-
-    private final int self;
-    private final String clusterId;
+    private final Replica replica;
     private final RaftGroup raft;
-    private final Supplier<Optional<Store>> store;
-    private final AppliedIndex applied;
-    private final MemberView members;
-    private final RequestCounters requestCounters;
-    private final LeaderLease lease;
     private final AtomicLong elections = new AtomicLong();
 
-    StatusReporter(
-            int self,
-            String clusterId,
-            RaftGroup raft,
-            Supplier<Optional<Store>> store,
-            AppliedIndex applied,
-            MemberView members,
-            RequestCounters requestCounters,
-            LeaderLease lease) {
-        this.self = self;
-        this.clusterId = clusterId;
-        this.raft = raft;
-        this.store = store;
-        this.applied = applied;
-        this.members = members;
-        this.requestCounters = requestCounters;
-        this.lease = lease;
+    StatusReporter(Replica replica) {
+        this.replica = replica;
+        this.raft = replica.raft;
     }
 
     /** Counts an election that this node won. */
@@ -57,23 +33,24 @@ final class StatusReporter {
     }
 
     EngineStatus report(Phase phase) {
+        final RequestCounters requestCounters = replica.access.requestCounters();
         final Counters counters = new Counters(
                 elections.get(),
                 requestCounters.okCount(),
                 requestCounters.failedCount(),
                 requestCounters.unknownCount(),
-                lease.rounds());
+                replica.access.lease().rounds());
         final SnapshotStatus snapshot = raft.snapshots().latest();
         final Optional<LogReader> open = raft.log();
         if (open.isEmpty()) {
-            return EngineStatus.withoutLog(self, clusterId, phase, snapshot, counters);
+            return EngineStatus.withoutLog(replica.self, replica.settings.clusterId(), phase, snapshot, counters);
         }
         final LogReader log = open.get();
-        final PeerStatusTable.View view = members.latest();
+        final PeerStatusTable.View view = replica.members.latest();
         return new EngineStatus(
                 phase,
-                self,
-                clusterId,
+                replica.self,
+                replica.settings.clusterId(),
                 raft.role(),
                 raft.currentTerm(),
                 raft.leader(),
@@ -81,10 +58,10 @@ final class StatusReporter {
                 log.lastIndex(),
                 log.lastTerm(),
                 log.committedIndex(),
-                applied.get(),
+                replica.applied.get(),
                 log.appliedTerm(),
                 snapshot,
-                store.get().map(StatusReporter::storeStatus).orElse(StoreStatus.CLOSED),
+                replica.store.get().map(StatusReporter::storeStatus).orElse(StoreStatus.CLOSED),
                 counters,
                 view.members(),
                 view.asOfNanos());
@@ -93,7 +70,7 @@ final class StatusReporter {
     /** See {@link Engine#progress}. An idle node calls this often, so it does little. */
     long progress() {
         final long progress = raft.progress();
-        return progress == 0 ? 0 : 31 * progress + applied.get();
+        return progress == 0 ? 0 : 31 * progress + replica.applied.get();
     }
 
     private static StoreStatus storeStatus(Store open) {

@@ -9,6 +9,7 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.pgraft.consensus.group.GroupStorage;
 import org.pgraft.consensus.group.RaftGroup;
@@ -29,10 +30,15 @@ import org.pgraft.shared.postgres.WalEnd;
 import org.pgraft.store.DetachedStore;
 import org.pgraft.store.Store;
 import org.pgraft.store.VersionedRecord;
+import org.pgraft.store.files.StoreDirectory;
 
 /**
  * This node as a recovery sees it, whether it participates or waits for a majority. Stateless; any thread.
  *
+ * @param storage the files of this node's Raft group
+ * @param limits how a closed store is opened
+ * @param lock held while this node opens its log and store
+ * @param offline whether this node is a member with closed log and store; called under the lock
  * @param groups opens the files of a Raft group in a directory
  * @param replica empty while the node waits
  * @param restoreCommand its present value, which can have changed since the start
@@ -41,7 +47,10 @@ public record SurvivingNode(
         Settings settings,
         PostgresServer postgres,
         IdentityFiles identity,
-        OfflineNode offline,
+        GroupStorage storage,
+        Store.Limits limits,
+        Object lock,
+        BooleanSupplier offline,
         BiFunction<DataDirectory, UUID, GroupStorage> groups,
         Supplier<Optional<Running>> replica,
         Supplier<String> restoreCommand,
@@ -75,7 +84,7 @@ public record SurvivingNode(
         for (DataDirectory old : new DataDirectory(settings.dataDir()).retired()) {
             for (Path group : DurableFile.list(old.raft())) {
                 final UUID id = UUID.fromString(group.getFileName().toString());
-                offline.copy(old, groups.apply(old, id), directory);
+                copyClosed(old, groups.apply(old, id), directory);
                 if (describesNode(directory)) {
                     return false;
                 }
@@ -89,9 +98,28 @@ public record SurvivingNode(
         final Optional<Running> running = replica.get();
         if (running.isPresent()) {
             running.get().copyStore(directory);
-        } else {
-            offline.copyStore(directory);
+            return;
         }
+        synchronized (lock) {
+            if (!offline.getAsBoolean()) {
+                throw notOffline();
+            }
+            copyClosed(new DataDirectory(settings.dataDir()), storage, directory);
+        }
+    }
+
+    /** Copies a store that is not open, with all entries of its log, committed or not. */
+    private void copyClosed(DataDirectory source, GroupStorage group, Path directory)
+            throws PgraftException, IOException {
+        final GroupStorage.Closed closed = group.readClosed().orElseThrow(SurvivingNode::notOffline);
+        try (Store store = new StoreDirectory(source.store(), limits).open(closed.snapshot())) {
+            closed.tail().copy(store, directory);
+        }
+    }
+
+    private static PgraftException notOffline() {
+        return new PgraftException(Errors.wrongState(
+                "this node is not a member waiting for its cluster", "Check pgraft_node_status(), and try again."));
     }
 
     private boolean describesNode(Path directory) throws PgraftException, IOException {
