@@ -115,7 +115,7 @@ typedef enum PgraftFailoverOrder
 	PGRAFT_ORDER_DELETE_AND_COPY = 11
 } PgraftFailoverOrder;
 
-/* States of a server that C needs.  org.pgraft.database.health.ServerState has all. */
+/* States of a server that C needs.  org.pgraft.shared.health.ServerState has all. */
 #define PGRAFT_STATE_STREAMING "streaming"
 #define PGRAFT_STATE_WAITING   "waiting"
 

@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.CutoverFinding;
 import org.pgraft.database.rules.Desired;
@@ -18,6 +17,7 @@ import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.upgrade.Aftercare;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * Takes the steps of this server in a cutover, as {@link CutoverDecision} decides them.

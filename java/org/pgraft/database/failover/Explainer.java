@@ -15,7 +15,6 @@ import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.PostgresErrors;
 import org.pgraft.database.health.Replay.Stall;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.connections.ConnectionWatch;
 import org.pgraft.database.health.status.NoLeader;
 import org.pgraft.database.localserver.PostgresServer;
@@ -28,6 +27,7 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.runtime.BootClock;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * Finds out what does not work on this server, and reports it to the operators who connect to it.

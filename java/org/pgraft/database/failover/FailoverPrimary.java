@@ -14,7 +14,6 @@ import java.util.stream.Collectors;
 import org.pgraft.database.health.Activity;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.SlotName;
 import org.pgraft.database.rules.CommitQuorum;
@@ -26,6 +25,7 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 

@@ -10,7 +10,6 @@ import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.health.Activity;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.HandOverWait;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.PostgresServer.Action;
 import org.pgraft.database.rules.Desired;
@@ -26,6 +25,7 @@ import org.pgraft.database.switchover.HandOver;
 import org.pgraft.database.switchover.HandOverControl;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

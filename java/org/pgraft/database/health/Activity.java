@@ -1,5 +1,7 @@
 package org.pgraft.database.health;
 
+import org.pgraft.shared.health.ServerState;
+
 /** What a server does or waits for, as {@code ServerDecision} decides it. */
 public enum Activity {
     /** A primary that waits for nothing. */

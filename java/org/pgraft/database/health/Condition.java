@@ -1,5 +1,7 @@
 package org.pgraft.database.health;
 
+import org.pgraft.shared.health.ServerState;
+
 /**
  * What a server does or waits for. Immutable.
  *

@@ -3,6 +3,7 @@ package org.pgraft.database.health;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * What an operator can do about the errors with which recovery, replication or a copy ends. Messages in another

@@ -3,9 +3,9 @@ package org.pgraft.database.leader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.rules.LeaderView.LastingState;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * Since when the servers have their states. The leader finds that out, and its answers contain it. So the next leader

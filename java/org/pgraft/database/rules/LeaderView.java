@@ -3,11 +3,11 @@ package org.pgraft.database.rules;
 import java.nio.ByteBuffer;
 import java.util.Map;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.node.proto.FailoverProtos.LeaderViewProto;
 import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * The leader's answer to a {@link FailoverReport}. Immutable.

@@ -12,7 +12,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.ElectionResult.Cause;
 import org.pgraft.database.rules.Orders.Mode;
@@ -21,6 +20,7 @@ import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.database.rules.ServerReport.UserData;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

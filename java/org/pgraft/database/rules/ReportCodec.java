@@ -6,7 +6,6 @@ import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.Replay;
 import org.pgraft.database.health.Replay.Stall;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.health.requirements.LogicalSlots;
 import org.pgraft.database.rules.LeaderView.LastingState;
@@ -34,6 +33,7 @@ import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.node.proto.FailoverProtos.ServingProto;
 import org.pgraft.node.proto.FailoverProtos.SiteReportProto;
 import org.pgraft.node.proto.FailoverProtos.StandbyProto;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.Preloads;
 import org.pgraft.shared.postgres.WalEnd;
 

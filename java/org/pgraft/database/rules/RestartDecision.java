@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntPredicate;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.health.requirements.LogicalSlots;
 import org.pgraft.database.rules.RollingRestart.Method;
@@ -14,6 +13,7 @@ import org.pgraft.database.rules.RollingRestart.Prepared;
 import org.pgraft.database.rules.RollingRestart.Turn;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

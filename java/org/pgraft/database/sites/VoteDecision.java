@@ -6,7 +6,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import org.pgraft.database.health.Replay.Stall;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.rules.Cutover;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
@@ -16,6 +15,7 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * Decides which members vote: those of the active site. The leader takes one step at a time, and only while a primary

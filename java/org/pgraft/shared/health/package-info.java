@@ -1,6 +1,6 @@
 /**
- * What the worker and the tool both say about health: the findings of checks, and whether a cluster can survive a
- * failure. The checks are in {@code sql/health.sql}.
+ * What the worker and the tool both say about health: the states of servers, the findings of checks, and whether a
+ * cluster can survive a failure. The checks are in {@code sql/health.sql}.
  *
  * <p>Threads: any.
  *

@@ -1,8 +1,8 @@
 package org.pgraft.tool.cluster;
 
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.health.Survival;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 
@@ -32,12 +32,12 @@ public record FaultTolerance(Boolean survives, String message) {
         return new Survival.Member(
                 member.name(),
                 member.votes(),
-                row.text("health"),
+                member.health(),
                 member.site(),
                 row.text("site_state"),
                 new Survival.Server(
                         row.text("role"),
-                        member.is(State.UNKNOWN) ? null : row.text("state"),
+                        member.is(ServerState.UNKNOWN) ? null : row.text("state"),
                         row.is("synchronous"),
                         member.eligible(),
                         row.is("behind"),

@@ -2,55 +2,11 @@ package org.pgraft.tool.cluster;
 
 import java.util.Objects;
 import java.util.Optional;
-import java.util.stream.Stream;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.sql.Row;
 
 /** A member with its server, as the leader knows them. {@link Members} defines the row. Null is unknown. */
 public record MemberStatus(Row row) {
-    /** The column {@code state} of {@code pgraft_failover_status()}. */
-    public enum State {
-        RUNNING,
-        STREAMING,
-        DELAYED,
-        VOTING,
-        STARTING,
-        CONNECTING,
-        WAITING,
-        PROMOTING,
-        STOPPING,
-        REWINDING,
-        COPYING,
-        FAILED,
-        UNREACHABLE,
-        UNKNOWN
-    }
-
-    /** The column {@code health} of {@code pgraft_member_health()}. */
-    public enum Health {
-        HEALTHY,
-        LAGGING,
-        UNREACHABLE,
-        REINSTALLED,
-        UNKNOWN
-    }
-
-    /** The column {@code restart} of {@code pgraft_failover_status()}. */
-    enum Restart {
-        NONE,
-        PENDING,
-        WAITING,
-        RESTARTING,
-        FAILED
-    }
-
-    /** A server with a later version can send other words. */
-    private <E extends Enum<E>> E parse(String column, E otherwise) {
-        return Stream.of(otherwise.getDeclaringClass().getEnumConstants())
-                .filter(value -> value.name().equalsIgnoreCase(row.text(column)))
-                .findAny()
-                .orElse(otherwise);
-    }
-
     /** A member without a name is called n and its id. */
     public String name() {
         return row.text("name");
@@ -118,32 +74,29 @@ public record MemberStatus(Row row) {
         return row.text("raft_role").equals("leader");
     }
 
-    public boolean is(Health wanted) {
-        return parse("health", Health.UNKNOWN) == wanted;
-    }
-
-    public boolean is(State wanted) {
+    public boolean is(ServerState wanted) {
         return state() == wanted;
     }
 
-    boolean is(Restart wanted) {
-        return parse("restart", Restart.NONE) == wanted;
+    private ServerState state() {
+        return ServerState.of(row.text("state"));
     }
 
-    State state() {
-        return parse("state", State.UNKNOWN);
+    /** The word of {@code pgraft_member_health()}. */
+    String health() {
+        return row.text("health");
     }
 
     public boolean healthy() {
-        return is(Health.HEALTHY);
+        return health().equals("healthy");
     }
 
     public boolean isGone() {
-        return is(Health.UNREACHABLE) || is(Health.REINSTALLED);
+        return health().equals("unreachable") || health().equals("reinstalled");
     }
 
     boolean works() {
-        return is(State.RUNNING) || is(State.STREAMING) || is(State.DELAYED) || is(State.VOTING);
+        return state().works();
     }
 
     /** Whether it has the data that it needs, and follows the primary. */
@@ -155,16 +108,21 @@ public record MemberStatus(Row row) {
         return "primary".equals(row.text("role"));
     }
 
+    /** Compares the column {@code restart} of {@code pgraft_failover_status()}. */
+    boolean hasRestart(String word) {
+        return word.equals(row.text("restart"));
+    }
+
     boolean isInRestart() {
-        return is(Restart.WAITING) || is(Restart.RESTARTING);
+        return hasRestart("waiting") || hasRestart("restarting");
     }
 
     /** Whether commits wait for it, or need not. */
     public boolean counts() {
         return row.is("synchronous")
                 || isPrimary()
-                || is(State.VOTING)
-                || is(State.DELAYED)
+                || is(ServerState.VOTING)
+                || is(ServerState.DELAYED)
                 || "async".equals(row.text("durability"));
     }
 

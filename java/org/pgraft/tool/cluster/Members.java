@@ -6,9 +6,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus.Restart;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Sandbox;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
@@ -85,7 +84,7 @@ public record Members(List<MemberStatus> all) {
     /** With the states of the servers. Fails until the health of all members is known. */
     public static List<MemberStatus> measured(Session session) {
         final List<MemberStatus> members = read(session, true).all();
-        if (members.stream().anyMatch(member -> member.is(MemberStatus.Health.UNKNOWN))) {
+        if (members.stream().anyMatch(member -> member.health().equals("unknown"))) {
             throw ToolException.notAccepted("the primary does not know the members yet", "Repeat the command.");
         }
         return members;
@@ -147,8 +146,8 @@ public record Members(List<MemberStatus> all) {
         return all.stream().filter(condition).map(MemberStatus::name).toList();
     }
 
-    List<String> withRestart(Restart wanted) {
-        return names(member -> member.is(wanted));
+    List<String> withRestart(String word) {
+        return names(member -> member.hasRestart(word));
     }
 
     Optional<MemberStatus> leader() {
@@ -184,7 +183,7 @@ public record Members(List<MemberStatus> all) {
 
     /** Whether the leader has reported the states of all servers. */
     boolean areKnown() {
-        return all.stream().noneMatch(member -> member.is(State.UNKNOWN));
+        return all.stream().noneMatch(member -> member.is(ServerState.UNKNOWN));
     }
 
     /**
@@ -192,7 +191,7 @@ public record Members(List<MemberStatus> all) {
      * reach the leader waits, too, but does not know the states of the others.
      */
     boolean oldLeaseHasExpired() {
-        return primary().isPresent() || (areKnown() && all.stream().anyMatch(member -> member.is(State.WAITING)));
+        return primary().isPresent() || (areKnown() && all.stream().anyMatch(member -> member.is(ServerState.WAITING)));
     }
 
     /**
@@ -202,13 +201,13 @@ public record Members(List<MemberStatus> all) {
      */
     List<String> activities(Predicate<String> absent) {
         final boolean primaryRestarts =
-                primary().filter(member -> member.is(Restart.RESTARTING)).isPresent();
+                primary().filter(member -> member.hasRestart("restarting")).isPresent();
         return all.stream()
-                .filter(member -> !member.is(State.UNKNOWN) && !member.works())
-                .filter(member -> !(member.is(State.UNREACHABLE) && absent.test(member.name())))
-                .filter(member -> !(member.is(State.CONNECTING) && primaryRestarts))
+                .filter(member -> !member.is(ServerState.UNKNOWN) && !member.works())
+                .filter(member -> !(member.is(ServerState.UNREACHABLE) && absent.test(member.name())))
+                .filter(member -> !(member.is(ServerState.CONNECTING) && primaryRestarts))
                 // Without a primary, all wait for the same.
-                .map(member -> (member.is(State.WAITING) && primary().isEmpty() ? "" : member.name() + ": ")
+                .map(member -> (member.is(ServerState.WAITING) && primary().isEmpty() ? "" : member.name() + ": ")
                         + member.activity())
                 .toList();
     }

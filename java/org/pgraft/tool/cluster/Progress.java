@@ -6,10 +6,10 @@ import java.util.Objects;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Session;
 
 /** Waits until the servers of a cluster with failover reach a state, and shows what they do meanwhile. */
@@ -99,14 +99,14 @@ public final class Progress {
         final AtomicReference<Long> firstFailure = new AtomicReference<>();
         if (!await(limit, servers -> {
             final MemberStatus server = servers.named(name);
-            if (server.is(State.FAILED)) {
+            if (server.is(ServerState.FAILED)) {
                 firstFailure.compareAndSet(null, System.nanoTime());
                 if (System.nanoTime() - firstFailure.get() >= FAILURE_LIMIT.toNanos()) {
                     throw ToolException.failed(
                             name + ": " + server.condition(), Objects.toString(server.hint(), "Correct the problem."));
                 }
             }
-            return server.is(State.STREAMING);
+            return server.is(ServerState.STREAMING);
         })) {
             throw ToolException.unknown(
                     name + " does not stream yet", "The copy continues. See its state in pgraft status.");

@@ -6,13 +6,13 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.os.RecoveryRequest;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
@@ -150,12 +150,12 @@ public final class RecoverCommand implements Action {
                 limit.or(USUAL_LIMIT),
                 servers -> survivors.stream()
                         .map(servers::named)
-                        .allMatch(member -> member.works() || member.is(State.FAILED)));
+                        .allMatch(member -> member.works() || member.is(ServerState.FAILED)));
         progress.await(VOTES_LIMIT, RecoverCommand::haveVotes);
         final List<MemberStatus> others =
                 survivors.stream().map(progress.servers()::named).toList();
         others.stream()
-                .filter(member -> member.is(State.STREAMING))
+                .filter(member -> member.is(ServerState.STREAMING))
                 .forEach(member -> out.say(member.name() + " streams from " + primary));
         FaultTolerance.of(progress.servers()).report(out);
         for (MemberStatus member : others) {

@@ -4,10 +4,9 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus.Restart;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -56,8 +55,8 @@ public final class RestartCommand extends ClusterCommand.Timed {
             }
         }
         final Members after = follow(out);
-        if (!after.withRestart(Restart.FAILED).isEmpty()) {
-            final String name = after.withRestart(Restart.FAILED).get(0);
+        if (!after.withRestart("failed").isEmpty()) {
+            final String name = after.withRestart("failed").get(0);
             throw ToolException.failed(
                             "the rolling restart has stopped at " + name,
                             "Remove the cause, or undo the change with pgraft config revert. Then repeat the command.")
@@ -73,7 +72,7 @@ public final class RestartCommand extends ClusterCommand.Timed {
             final List<String> left = progress.servers().names(MemberStatus::isInRestart);
             if (!progress.await(limit.or(USUAL_LIMIT), servers -> {
                 withResult(servers, "restarted").forEach(name -> out.progress(name + " has restarted"));
-                for (String name : servers.withRestart(Restart.RESTARTING)) {
+                for (String name : servers.withRestart("restarting")) {
                     progress.expectRestart(name);
                     out.progress("restarting " + name);
                 }
@@ -115,7 +114,7 @@ public final class RestartCommand extends ClusterCommand.Timed {
                             "Check the servers with pgraft status, and repeat the command.")
                     .withDetail("It was canceled, failover was paused, or no standby can keep the logical slots.");
         }
-        final List<String> pending = after.withRestart(Restart.PENDING);
+        final List<String> pending = after.withRestart("pending");
         if (!pending.isEmpty()) {
             throw ToolException.failed(
                     "a restart is still pending on " + String.join(", ", pending),
@@ -124,7 +123,7 @@ public final class RestartCommand extends ClusterCommand.Timed {
                             : "The other servers have finished. Run pgraft restart --pending when pgraft status shows"
                                     + " that these stream.");
         }
-        final List<String> down = after.names(server -> server.is(State.UNREACHABLE));
+        final List<String> down = after.names(server -> server.is(ServerState.UNREACHABLE));
         down.forEach(name -> out.say(name + " does not respond; it gets the configuration when it returns"));
         out.say(
                 ordered && withResult(after, "restarted").isEmpty()

@@ -14,7 +14,6 @@ import org.pgraft.shared.health.Finding;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus.Restart;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Findings;
 import org.pgraft.tool.sql.Session;
@@ -151,16 +150,16 @@ public final class StatusCommand implements Action {
     }
 
     private static void showRestart(Members servers, Output out) {
-        final BiConsumer<Restart, UnaryOperator<String>> show = (word, line) -> {
+        final BiConsumer<String, UnaryOperator<String>> show = (word, line) -> {
             if (!servers.withRestart(word).isEmpty()) {
                 out.say(line.apply(String.join(", ", servers.withRestart(word))));
             }
         };
-        show.accept(Restart.RESTARTING, names -> "rolling restart: restarting " + names);
-        show.accept(Restart.WAITING, names -> "rolling restart: still to restart " + names);
+        show.accept("restarting", names -> "rolling restart: restarting " + names);
+        show.accept("waiting", names -> "rolling restart: still to restart " + names);
         show.accept(
-                Restart.FAILED, names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
-        show.accept(Restart.PENDING, names -> "a restart is pending on " + names + "; run pgraft restart --pending");
+                "failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
+        show.accept("pending", names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 
     private static Map<String, Object> row(Members cluster, MemberStatus member, boolean complete) {

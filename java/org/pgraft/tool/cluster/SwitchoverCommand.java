@@ -5,9 +5,9 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -221,7 +221,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
     private boolean awaitStreaming(Progress progress, String old) throws IOException, InterruptedException {
         String replayed = null;
         while (!progress.await(
-                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(State.STREAMING))) {
+                limit.or(TimeLimit.CHANGE), servers -> servers.named(old).is(ServerState.STREAMING))) {
             final String now = progress.servers().named(old).row().text("lsn");
             if (now == null || now.equals(replayed)) {
                 return false;

@@ -5,12 +5,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.cluster.MemberStatus;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.TestedConnections;
@@ -141,7 +141,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             if (own != null && wanted.test(own)) {
                 return own;
             }
-            if (own != null && own.healthy() && own.detail() != null && !own.is(State.UNREACHABLE)) {
+            if (own != null && own.healthy() && own.detail() != null && !own.is(ServerState.UNREACHABLE)) {
                 out.progress(node.name() + ": " + own.activity());
             }
             if (own != null && own.healthy() && own.hint() == null) {
@@ -159,7 +159,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
 
     /** The leader cannot distinguish a server that is down from one that does not reach it. */
     private String hint(MemberStatus own) {
-        if (own != null && own.is(State.UNREACHABLE) && service.isRunning()) {
+        if (own != null && own.is(ServerState.UNREACHABLE) && service.isRunning()) {
             return "PostgreSQL runs, but the leader does not hear from it. Check the addresses in pgraft status, and"
                     + " open the peer ports in both directions. See also " + service.logName() + ".";
         }

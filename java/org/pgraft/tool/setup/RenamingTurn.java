@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -40,7 +41,7 @@ final class RenamingTurn {
     void take(LocalServer server) throws IOException, InterruptedException {
         await(server, (session, self) -> {
             release(session);
-            if (!canSpare(session) || (self.is(MemberStatus.State.RUNNING) && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
+            if (!canSpare(session) || (self.is(ServerState.RUNNING) && ++calmSeconds < PRIMARY_DELAY_SECONDS)) {
                 return false;
             }
             lease = session.text(
@@ -51,7 +52,7 @@ final class RenamingTurn {
             if (!canSpare(session)) {
                 return false;
             }
-            if (self.is(MemberStatus.State.RUNNING)
+            if (self.is(ServerState.RUNNING)
                     && Boolean.TRUE.equals(FaultTolerance.of(session).survives())) {
                 handOver(session);
                 return false;

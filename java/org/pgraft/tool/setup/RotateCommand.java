@@ -11,6 +11,7 @@ import java.util.stream.Collectors;
 import org.pgraft.shared.credentials.CertifiedKey;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.SharedCredentials;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
@@ -18,7 +19,6 @@ import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.MemberStatus;
-import org.pgraft.tool.cluster.MemberStatus.State;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Endpoint;
@@ -104,7 +104,7 @@ public final class RotateCommand implements Action {
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
         members.stream()
-                .filter(member -> member.is(State.COPYING))
+                .filter(member -> member.is(ServerState.COPYING))
                 .forEach(member -> plan.note("warning: " + member.name()
                         + " must begin its copy again; if pgraft join runs there, repeat it"));
         final List<Generation> before = machine.credentials().read().accepted();

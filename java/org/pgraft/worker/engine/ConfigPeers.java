@@ -10,7 +10,6 @@ import org.pgraft.consensus.peer.PeerMessage;
 import org.pgraft.consensus.peer.PeerMessage.Answer;
 import org.pgraft.consensus.peer.PeerMessage.Verdict;
 import org.pgraft.database.config.ConfigMembers;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.NamedRow;
@@ -18,6 +17,7 @@ import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.shared.health.ServerState;
 
 /** Sends questions about the configuration through the peer port. Thread-safe. */
 record ConfigPeers(Replica replica, PeerClients clients) implements ConfigMembers {

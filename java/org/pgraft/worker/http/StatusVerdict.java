@@ -5,11 +5,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.status.FailoverOverview.Now;
 import org.pgraft.node.runtime.EngineStatus;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.health.Survival;
 
 /** Supplies {@link Survival} with what the engine knows, as {@code pgraft status} does with SQL. Stateless. */

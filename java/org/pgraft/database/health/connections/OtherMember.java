@@ -7,7 +7,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.IntPredicate;
-import org.pgraft.database.health.ServerState;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.os.HostPort;
 
 /**

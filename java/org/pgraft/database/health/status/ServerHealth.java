@@ -1,13 +1,13 @@
 package org.pgraft.database.health.status;
 
 import java.util.Optional;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * What load balancers and metrics need to know about the server of a node. Immutable.

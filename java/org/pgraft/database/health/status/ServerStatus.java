@@ -13,7 +13,6 @@ import org.pgraft.database.health.Activity;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.PostgresErrors;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.Orders;
@@ -26,6 +25,7 @@ import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.runtime.Errors;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.os.HostPort;
 
 /**

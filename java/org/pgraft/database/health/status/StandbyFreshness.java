@@ -1,10 +1,10 @@
 package org.pgraft.database.health.status;
 
 import java.util.concurrent.TimeUnit;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * What a standby has seen since its start. Its files and its store survive a restart and a partition, and so does the

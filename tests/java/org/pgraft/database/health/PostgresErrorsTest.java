@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.pgraft.shared.health.ServerState;
 
 /** The hints for the errors with which recovery, replication or a copy ends. */
 final class PostgresErrorsTest {

@@ -8,9 +8,9 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.rules.LeaderView.LastingState;
+import org.pgraft.shared.health.ServerState;
 
 final class StateTimesTest {
     private static final long UNKNOWN = LastingState.UNKNOWN;

@@ -7,7 +7,6 @@ import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.rules.LeaderView.LastingState;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
@@ -17,6 +16,7 @@ import org.pgraft.node.proto.FailoverProtos.ServerReportProto;
 import org.pgraft.node.proto.FailoverProtos.ServingProto;
 import org.pgraft.node.protocol.Fields;
 import org.pgraft.node.protocol.PgraftException;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**

@@ -16,7 +16,6 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.health.status.FailoverOverview;
 import org.pgraft.database.health.status.NoPrimary;
@@ -35,6 +34,7 @@ import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.settings.FailoverSettings;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** What operators may order, and what they see. Three servers; n1 is the primary. */

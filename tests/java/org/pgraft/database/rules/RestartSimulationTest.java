@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.shared.health.ServerState;
 
 /** Servers take random steps of a rolling restart with delayed copies of the state, while others crash and return. */
 final class RestartSimulationTest {

@@ -10,7 +10,6 @@ import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.health.requirements.LogicalSlots;
 import org.pgraft.database.orders.OperatorRequests;
@@ -21,6 +20,7 @@ import org.pgraft.node.protocol.FailoverRequest.Order;
 import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** Planned changes of a primary that has logical slots. Without them, n2 would take over from n1. */

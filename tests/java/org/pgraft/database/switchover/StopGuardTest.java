@@ -9,10 +9,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
+import org.pgraft.shared.health.ServerState;
 
 /** Members 1 and 2 shall stop while member 3 is down. The tests follow member 2. */
 final class StopGuardTest {

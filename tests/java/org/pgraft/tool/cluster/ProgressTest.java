@@ -12,7 +12,6 @@ import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
@@ -41,15 +40,6 @@ final class ProgressTest {
                 server("n4", "unreachable", null),
                 server("n5", "copying", "copied 47 %")));
         assertEquals(List.of("n2: replaying its WAL", "n5: copied 40 %"), servers.activities("n4"::equals));
-    }
-
-    @Test
-    void when_a_server_has_a_state_then_the_tool_understands_it() {
-        for (ServerState state : ServerState.values()) {
-            MemberStatus member = server("n1", state.word(), null);
-            assertEquals(state.name(), member.state().name());
-            assertEquals(state.works(), member.works(), state.name());
-        }
     }
 
     /** Before, {@code pgraft_failover()} would be refused. */

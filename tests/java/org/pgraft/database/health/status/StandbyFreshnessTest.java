@@ -8,7 +8,6 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.pgraft.database.health.Obstacle;
-import org.pgraft.database.health.ServerState;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
@@ -16,6 +15,7 @@ import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.ReportBuilder;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ThreeServers;
+import org.pgraft.shared.health.ServerState;
 
 /** A standby that has restarted, and whose store still shows it in the quorum. */
 final class StandbyFreshnessTest {

@@ -1,11 +1,11 @@
-package org.pgraft.database.health;
+package org.pgraft.shared.health;
 
 import java.util.Locale;
 import java.util.stream.Stream;
 
 /**
  * What a PostgreSQL server does, in one word for scripts, metrics and alerts. {@code docs/reference/sql.md} describes
- * the words. People also see a detail and a hint, see {@link Condition}.
+ * the words. People also see a detail and a hint.
  */
 public enum ServerState {
     /** A primary that clients can use. */

@@ -1,4 +1,4 @@
-package org.pgraft.database.health;
+package org.pgraft.shared.health;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
