@@ -1,11 +1,8 @@
 package org.pgraft.tool;
 
 import java.util.List;
-import java.util.Locale;
-import java.util.stream.Stream;
 import picocli.AutoComplete;
 import picocli.CommandLine;
-import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** The completion for Bash. picocli creates it; this class adds the names of the members of a sandbox. */
@@ -34,17 +31,6 @@ final class Completion {
     static String script() {
         final CommandLine program = Pgraft.definition();
         Manual.commands(program.getCommandSpec()).forEach(command -> {
-            for (OptionSpec option : List.copyOf(command.options())) {
-                if (option.type().isEnum()) {
-                    command.remove(option)
-                            .add(option.toBuilder()
-                                    .completionCandidates(Stream.of(
-                                                    option.type().getEnumConstants())
-                                            .map(value -> value.toString().toLowerCase(Locale.ROOT))
-                                            .toList())
-                                    .build());
-                }
-            }
             for (PositionalParamSpec parameter : List.copyOf(command.positionalParameters())) {
                 if (parameter.paramLabel().matches("NAME|NODE")
                         && !command.qualifiedName().startsWith("pgraft config")) {

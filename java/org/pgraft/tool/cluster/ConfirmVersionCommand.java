@@ -44,10 +44,9 @@ public final class ConfirmVersionCommand extends ClusterCommand {
         final Endpoint primary;
         final String version;
         try (Session session = target.connect()) {
-            final Members members = Members.current(session);
-            final MemberVersions versions = MemberVersions.of(members);
+            final MemberVersions versions = MemberVersions.of(Members.current(session));
             version = versions.common();
-            primary = primary(session, members);
+            primary = primary(session);
             final List<String> changes = version.equals(versions.cluster())
                     ? List.of()
                     : List.of("raise the version of the cluster from " + versions.cluster() + " to " + version
@@ -63,13 +62,11 @@ public final class ConfirmVersionCommand extends ClusterCommand {
     }
 
     /** A login that works on the primary. */
-    private Endpoint primary(Session session, Members members) {
+    private Endpoint primary(Session session) {
         if (!session.is("SELECT pg_is_in_recovery()")) {
             return session.endpoint();
         }
-        final List<Row> found = members.hasFailover()
-                ? session.rows("SELECT host, port FROM pgraft_failover_status() WHERE role = 'primary'")
-                : List.of();
+        final List<Row> found = session.rows("SELECT host, port FROM pgraft_failover_status() WHERE role = 'primary'");
         if (found.isEmpty()) {
             throw ToolException.notAccepted(
                     "only a primary can update the extension", "Repeat the command on the primary.");

@@ -64,10 +64,9 @@ public final class FailoverCommand extends ClusterCommand.Timed {
     }
 
     private String send(MemberStatus member) throws IOException, InterruptedException {
-        try (Session session = target.connect()) {
-            session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force);
-            return member.name();
-        }
+        target.ask(session ->
+                session.rows("SELECT pgraft_failover($1, $2, $3)", member.serverName(), acceptDataLoss, force));
+        return member.name();
     }
 
     private String send(LocalEngine engine) throws IOException, InterruptedException {

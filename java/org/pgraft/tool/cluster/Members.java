@@ -82,9 +82,9 @@ public record Members(List<MemberStatus> all) {
     }
 
     /** With the states of the servers. Fails until the health of all members is known. */
-    public static List<MemberStatus> measured(Session session) {
-        final List<MemberStatus> members = read(session, true).all();
-        if (members.stream().anyMatch(member -> member.health().equals("unknown"))) {
+    public static Members measured(Session session) {
+        final Members members = read(session, true);
+        if (members.any(member -> member.health().equals("unknown"))) {
             throw ToolException.notAccepted("the primary does not know the members yet", "Repeat the command.");
         }
         return members;
@@ -94,19 +94,27 @@ public record Members(List<MemberStatus> all) {
         return ToolException.notAccepted("there is no leader", NO_LEADER_HINT);
     }
 
+    /** The members that meet a condition. */
+    public List<MemberStatus> with(Predicate<MemberStatus> condition) {
+        return all.stream().filter(condition).toList();
+    }
+
+    public Optional<MemberStatus> first(Predicate<MemberStatus> condition) {
+        return all.stream().filter(condition).findFirst();
+    }
+
+    public boolean any(Predicate<MemberStatus> condition) {
+        return all.stream().anyMatch(condition);
+    }
+
     /** The member with this name, or else with this id. */
     public Optional<MemberStatus> find(String name) {
-        final List<MemberStatus> named =
-                all.stream().filter(member -> member.name().equals(name)).toList();
+        final List<MemberStatus> named = with(member -> member.name().equals(name));
         if (named.size() > 1) {
             throw ToolException.usage(
                     "several members have the name \"" + name + "\"", "Use the id that pgraft status --json shows.");
         }
-        return named.stream()
-                .findFirst()
-                .or(() -> all.stream()
-                        .filter(member -> Long.toString(member.id()).equals(name))
-                        .findFirst());
+        return named.stream().findFirst().or(() -> first(member -> name.equals(Long.toString(member.id()))));
     }
 
     /** Like {@link #find}, for a member that must exist. */
@@ -134,15 +142,11 @@ public record Members(List<MemberStatus> all) {
                 .toList();
     }
 
-    List<MemberStatus> at(String site) {
-        return all.stream().filter(member -> site.equals(member.site())).toList();
-    }
-
     String names() {
         return all.stream().map(MemberStatus::name).collect(Collectors.joining(", "));
     }
 
-    List<String> names(Predicate<MemberStatus> condition) {
+    public List<String> names(Predicate<MemberStatus> condition) {
         return all.stream().filter(condition).map(MemberStatus::name).toList();
     }
 
@@ -151,11 +155,11 @@ public record Members(List<MemberStatus> all) {
     }
 
     Optional<MemberStatus> leader() {
-        return all.stream().filter(MemberStatus::leads).findFirst();
+        return first(MemberStatus::leads);
     }
 
     public Optional<MemberStatus> primary() {
-        return all.stream().filter(MemberStatus::isPrimary).findFirst();
+        return first(MemberStatus::isPrimary);
     }
 
     boolean isPrimary(String name) {
@@ -167,7 +171,7 @@ public record Members(List<MemberStatus> all) {
         return all.get(0).row().text("durability");
     }
 
-    boolean hasFailover() {
+    public boolean hasFailover() {
         return durability() != null;
     }
 
@@ -183,7 +187,7 @@ public record Members(List<MemberStatus> all) {
 
     /** Whether the leader has reported the states of all servers. */
     boolean areKnown() {
-        return all.stream().noneMatch(member -> member.is(ServerState.UNKNOWN));
+        return !any(member -> member.is(ServerState.UNKNOWN));
     }
 
     /**
@@ -191,7 +195,7 @@ public record Members(List<MemberStatus> all) {
      * reach the leader waits, too, but does not know the states of the others.
      */
     boolean oldLeaseHasExpired() {
-        return primary().isPresent() || (areKnown() && all.stream().anyMatch(member -> member.is(ServerState.WAITING)));
+        return primary().isPresent() || (areKnown() && any(member -> member.is(ServerState.WAITING)));
     }
 
     /**

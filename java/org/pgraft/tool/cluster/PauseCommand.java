@@ -2,7 +2,6 @@ package org.pgraft.tool.cluster;
 
 import java.io.IOException;
 import org.pgraft.tool.cli.Output;
-import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 
 /** {@code pgraft pause}. */
@@ -10,10 +9,8 @@ import picocli.CommandLine.Command;
 public final class PauseCommand extends ClusterCommand {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        try (Session session = target.connect()) {
-            final boolean changed = session.is("SELECT pgraft_failover_pause()");
-            out.say(changed ? "failover is paused; resume it with pgraft resume" : "failover was already paused");
-            out.field("changed", changed);
-        }
+        final boolean changed = target.ask(session -> session.is("SELECT pgraft_failover_pause()"));
+        out.say(changed ? "failover is paused; resume it with pgraft resume" : "failover was already paused");
+        out.field("changed", changed);
     }
 }

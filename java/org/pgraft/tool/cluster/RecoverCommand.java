@@ -8,12 +8,10 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.os.RecoveryRequest;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Row;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
@@ -26,7 +24,7 @@ import picocli.CommandLine.Mixin;
                 + " with the most WAL becomes the primary, and the others follow it. Without failover, the survivor"
                 + " with the latest keys becomes the leader. A lost member that returns is fenced at its first contact"
                 + " with them.")
-public final class RecoverCommand implements Action {
+public final class RecoverCommand extends ClusterCommand.Timed {
     private static final Duration USUAL_LIMIT = Duration.ofMinutes(5);
 
     /** How long the survivors may take to get their votes. */
@@ -34,12 +32,6 @@ public final class RecoverCommand implements Action {
 
     private static final String LAST_COMMIT =
             "SELECT date_trunc('second', pg_last_xact_replay_timestamp()) WHERE pg_is_in_recovery()";
-
-    @Mixin
-    private Target target;
-
-    @Mixin
-    private TimeLimit limit;
 
     @Mixin
     private Confirmation confirmation;
@@ -122,10 +114,9 @@ public final class RecoverCommand implements Action {
         try {
             if (engine.isPresent()) {
                 engine.get().recover(founder);
-                return;
-            }
-            try (Session session = target.connect()) {
-                session.unfenced().limit(RecoveryRequest.LIMIT).rows("SELECT pgraft_recover($1)", founder);
+            } else {
+                target.ask(session ->
+                        session.unfenced().limit(RecoveryRequest.LIMIT).rows("SELECT pgraft_recover($1)", founder));
             }
         } catch (ToolException e) {
             // The engine restarts for the recovery. The next step shows whether it has begun.
@@ -196,9 +187,7 @@ public final class RecoverCommand implements Action {
     }
 
     private static boolean haveVotes(Members servers) {
-        final List<MemberStatus> ready = servers.all().stream()
-                .filter(member -> member.isAtActiveSite() && member.works())
-                .toList();
+        final List<MemberStatus> ready = servers.with(member -> member.isAtActiveSite() && member.works());
         return ready.size() < 3 || ready.stream().allMatch(member -> member.votes() && member.counts());
     }
 }

@@ -43,9 +43,7 @@ public final class ReinitCommand extends ClusterCommand.Timed {
         if (!confirmation.approve(out, losses, "Replace the data of " + member.name() + "?")) {
             return;
         }
-        try (Session session = target.connect()) {
-            session.rows("SELECT pgraft_reinit($1, $2)", member.serverName(), deleteFirst);
-        }
+        target.ask(session -> session.rows("SELECT pgraft_reinit($1, $2)", member.serverName(), deleteFirst));
         out.say(member.name() + " gets a new copy of the primary; if you interrupt this command, the copy continues");
         Progress.through(target.sessions(), out).awaitStreaming(member.name(), limit.or(Progress.COPY_LIMIT));
         out.field("copied", member.name());

@@ -34,7 +34,8 @@ public final class RemoveCommand extends ClusterCommand.Timed {
         try (Session session = target.connect()) {
             final Members members = Members.current(session.limit(limit.or(TimeLimit.CHANGE)));
             final Optional<MemberStatus> member = members.find(Members.resolve(target, name));
-            final List<String> plan = member.isPresent() ? plan(member.get(), session) : List.of();
+            final List<String> plan =
+                    member.isPresent() && members.hasFailover() ? plan(member.get(), session) : List.of();
             if (!confirmation.approve(out, plan, "Remove " + name + "?")) {
                 return;
             }
@@ -81,11 +82,7 @@ public final class RemoveCommand extends ClusterCommand.Timed {
 
     /** Empty if there is nothing to ask. */
     private static List<String> plan(MemberStatus member, Session session) {
-        if (!session.is("SELECT current_setting('pgraft.failover') = 'on'")) {
-            return List.of();
-        }
-        return Members.withServers(session).all().stream()
-                .filter(other -> other.id() == member.id())
+        return Members.withServers(session).with(other -> other.id() == member.id()).stream()
                 .flatMap(other -> other.removalWarning().stream())
                 .flatMap(warning -> Stream.of(warning, "remove " + member.name() + " from the cluster"))
                 .toList();

@@ -76,8 +76,7 @@ public final class RestartCommand extends ClusterCommand.Timed {
                     progress.expectRestart(name);
                     out.progress("restarting " + name);
                 }
-                servers.all().stream()
-                        .filter(server -> server.isInRestart() && server.works() && server.detail() != null)
+                servers.with(server -> server.isInRestart() && server.works() && server.detail() != null)
                         .forEach(server -> out.progress(server.name() + ": " + server.detail()));
                 return servers.areKnown()
                         && (left.isEmpty()
@@ -87,7 +86,7 @@ public final class RestartCommand extends ClusterCommand.Timed {
                         "the rolling restart has not finished yet",
                         "It continues. See pgraft status, repeat the command, or run pgraft restart --cancel.");
             }
-        } while (progress.servers().all().stream().anyMatch(MemberStatus::isInRestart));
+        } while (progress.servers().any(MemberStatus::isInRestart));
         return progress.servers();
     }
 

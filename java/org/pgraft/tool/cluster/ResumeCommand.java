@@ -3,7 +3,6 @@ package org.pgraft.tool.cluster;
 import java.io.IOException;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 
 /** {@code pgraft resume}. */
@@ -13,10 +12,7 @@ import picocli.CommandLine.Command;
 public final class ResumeCommand extends ClusterCommand.Timed {
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final boolean changed;
-        try (Session session = target.connect()) {
-            changed = session.is("SELECT pgraft_failover_resume()");
-        }
+        final boolean changed = target.ask(session -> session.is("SELECT pgraft_failover_resume()"));
         final Progress progress = Progress.through(target.sessions(), out);
         if (!progress.await(
                 limit.or(TimeLimit.CHANGE), servers -> servers.primary().isPresent())) {

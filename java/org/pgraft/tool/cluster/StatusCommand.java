@@ -11,14 +11,12 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import org.pgraft.shared.health.Finding;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Findings;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** {@code pgraft status}. */
 @Command(
@@ -30,7 +28,7 @@ import picocli.CommandLine.Mixin;
             "The problems that this server finds follow. pgraft doctor checks all servers, and says what to do.",
             "If the cluster cannot survive the failure of a server, the last line says why, and what to do."
         })
-public final class StatusCommand implements Action {
+public final class StatusCommand extends ClusterCommand {
     /** A healthy cluster has no leader for a moment while it transfers the leadership. */
     private static final Duration TRANSFER = Duration.ofSeconds(2);
 
@@ -39,9 +37,6 @@ public final class StatusCommand implements Action {
 
     private static final List<String> SHOWN_WITH_FAILOVER =
             List.of("servers", "sites", "votes", "versions", "changed_settings", "installed_programs");
-
-    @Mixin
-    private Target target;
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
@@ -63,11 +58,9 @@ public final class StatusCommand implements Action {
                 cluster.all().stream()
                         .map(member -> row(cluster, member, out.isJson()))
                         .toList());
-        cluster.all().stream()
-                .filter(server -> server.detail() != null)
+        cluster.with(server -> server.detail() != null)
                 .forEach(server -> out.say(server.name() + ": " + server.detail()));
-        final List<MemberStatus> active =
-                cluster.all().stream().filter(MemberStatus::isAtActiveSite).toList();
+        final List<MemberStatus> active = cluster.with(MemberStatus::isAtActiveSite);
         if (cluster.hasFailover() && cluster.areKnown() && active.size() > 2) {
             active.stream()
                     .filter(member -> !member.votes())
@@ -125,7 +118,7 @@ public final class StatusCommand implements Action {
 
     private static void showSites(Members cluster, Output out) {
         for (String site : cluster.sites()) {
-            final List<MemberStatus> members = cluster.at(site);
+            final List<MemberStatus> members = cluster.with(member -> site.equals(member.site()));
             if (members.get(0).isSwitching()) {
                 out.say("site " + site + " is taking over");
             } else if (!members.get(0).isAtActiveSite()) {

@@ -139,7 +139,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
                         servers -> servers.primary()
                                 // Without an answer of the leader, a server knows the primary, but no sites.
                                 .filter(primary -> primary.site() != null)
-                                .filter(primary -> servers.at(site).stream().noneMatch(MemberStatus::isSwitching))
+                                .filter(primary -> !servers.any(each -> site.equals(each.site()) && each.isSwitching()))
                                 .isPresent())
                 || !site.equals(progress.servers().primary().orElseThrow().site())) {
             throw ToolException.unknown(
@@ -148,9 +148,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
         }
         final String successor = progress.servers().primary().orElseThrow().name();
         out.say(successor + " is the primary");
-        if (!progress.await(
-                patience,
-                servers -> servers.all().stream().noneMatch(member -> member.votes() && !site.equals(member.site())))) {
+        if (!progress.await(patience, servers -> !servers.any(each -> each.votes() && !site.equals(each.site())))) {
             throw ToolException.unknown(
                     "members of another site still vote", "The leader continues. Run pgraft status.");
         }

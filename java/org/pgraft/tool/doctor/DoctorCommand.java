@@ -7,16 +7,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.pgraft.shared.health.Finding;
-import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.ExitStatus;
 import org.pgraft.tool.cli.Output;
+import org.pgraft.tool.cluster.ClusterCommand;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Sandbox;
-import org.pgraft.tool.machine.Target;
 import org.pgraft.tool.sql.Endpoint;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 
 /** The command {@code doctor}. */
 @Command(
@@ -29,10 +27,7 @@ import picocli.CommandLine.Mixin;
             "The exit status is 1 if a problem was found. Notes do not change it; they show the members that"
                     + " were not checked, and the settings that pgraft overrides."
         })
-public final class DoctorCommand implements Action {
-    @Mixin
-    private Target target = new Target();
-
+public final class DoctorCommand extends ClusterCommand {
     private final List<Finding> findings = new ArrayList<>();
 
     @Override

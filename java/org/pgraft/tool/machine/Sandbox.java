@@ -66,18 +66,19 @@ public record Sandbox(
                 throw e;
             }
         }
-
-        /** Whether the server answers, and the query returns true. */
-        public boolean confirms(String query) {
-            return ask(query).filter(row -> row.values().containsValue(true)).isPresent();
-        }
     }
 
     /** The shutdown modes of PostgreSQL. */
     public enum StopMode {
         FAST,
         IMMEDIATE,
-        SMART
+        SMART;
+
+        /** For pg_ctl, and for the completion of the option. */
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
     }
 
     public Sandbox {
@@ -175,7 +176,7 @@ public record Sandbox(
                     "stop",
                     "--silent",
                     "--pgdata=" + node.server().data(),
-                    "--mode=" + mode.name().toLowerCase(Locale.ROOT));
+                    "--mode=" + mode);
             if (node.isRunning()) {
                 result.orFail(
                         node.name() + " did not stop",
@@ -235,24 +236,26 @@ public record Sandbox(
 
     /** The node that holds the leader lease. */
     public Optional<Node> leader() {
-        return first("SELECT pgraft_is_leader()");
+        return first("SELECT pgraft_is_leader()", true);
     }
 
     /** The leader, or else any member that works. */
     public Optional<Node> member() {
-        return leader().or(() -> first("SELECT pgraft_get_worker_state() = 'RUNNING'"));
+        return leader().or(() -> first("SELECT pgraft_get_worker_state()", "RUNNING"));
     }
 
-    private Optional<Node> first(String query) {
-        return running().stream().filter(node -> node.confirms(query)).findFirst();
+    /** The first running node that answers a query with this value. */
+    private Optional<Node> first(String query, Object answer) {
+        return running().stream()
+                .filter(node -> node.ask(query).stream().anyMatch(row -> row.values().containsValue(answer)))
+                .findFirst();
     }
 
     /** The node with a name or an id. With failover, it waits for the one that {@code primary} stands for. */
     public Node node(String name) throws InterruptedException {
         if (name.equals("primary") && hasFailover()) {
-            return Wait.value(
-                            Duration.ofMinutes(1),
-                            () -> running().stream().filter(Sandbox::isPrimary).findFirst())
+            // A fenced primary shows "on", too.
+            return Wait.value(Duration.ofMinutes(1), () -> first("SHOW in_hot_standby", "off"))
                     .orElseThrow(
                             () -> ToolException.failed("there was no primary within 60 seconds", "Run pgraft doctor."));
         }
@@ -260,19 +263,6 @@ public record Sandbox(
                 .orElseThrow(() -> ToolException.usage(
                         "there is no node " + name + " in " + directory,
                         "The nodes are " + String.join(" ", names(nodes)) + "."));
-    }
-
-    private static boolean isPrimary(Node node) {
-        try {
-            Session.open(node.endpoint().with("target_session_attrs", "primary"))
-                    .close();
-            return true;
-        } catch (ToolException e) {
-            if (e.isTemporary()) {
-                return false;
-            }
-            throw e;
-        }
     }
 
     public static List<String> names(List<Node> nodes) {

@@ -9,6 +9,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.pgraft.shared.credentials.CredentialsDirectory;
@@ -170,6 +171,13 @@ public final class Target {
         } catch (ToolException e) {
             session.close();
             throw e;
+        }
+    }
+
+    /** Does some work in a session of {@link #connect}, and closes that. */
+    public <T> T ask(Function<Session, T> work) throws IOException, InterruptedException {
+        try (Session session = connect()) {
+            return work.apply(session);
         }
     }
 

@@ -8,7 +8,6 @@ import java.util.List;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cluster.ClusterCommand;
-import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -30,10 +29,7 @@ final class PrometheusCommand extends ClusterCommand {
 
     @Override
     public void run(Output out) throws IOException, InterruptedException {
-        final Endpoints endpoints;
-        try (Session session = target.connect()) {
-            endpoints = Endpoints.read(session);
-        }
+        final Endpoints endpoints = target.ask(Endpoints::read);
         if (endpoints.port() == 0) {
             throw ToolException.failed("monitoring is off", "Run pgraft monitoring on.");
         }

@@ -12,7 +12,6 @@ import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
-import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.network.TestedConnections;
 import org.pgraft.tool.sql.Session;
 
@@ -22,11 +21,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     private static final Duration RESTART = Duration.ofSeconds(10);
 
     void run() throws IOException, InterruptedException {
-        awaitPeerPort();
+        service.awaitPeerPort(node);
         service.reload();
         // From now on, the leader can give votes at any time.
-        final List<Integer> voters = primary.ask(Members::read).all().stream()
-                .filter(MemberStatus::votes)
+        final List<Integer> voters = primary.ask(Members::read).with(MemberStatus::votes).stream()
                 .map(MemberStatus::id)
                 .toList();
         primary.run(this::addLearner);
@@ -63,13 +61,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     /** The leader gives the votes. Two voters would both be needed for a majority, so it waits for three members. */
     private void awaitVote(List<Integer> earlierVoters) throws InterruptedException {
         final boolean ended = awaitVotes();
-        final List<MemberStatus> members = primary.ask(Members::measured);
-        members.stream()
-                .filter(member -> member.votes() && !earlierVoters.contains(member.id()))
-                .forEach(member -> out.progress(member.name() + " has a vote"));
-        if (!ended
-                && members.stream()
-                        .anyMatch(member -> !member.votes() && member.name().equals(node.name()))) {
+        final Members members = primary.ask(Members::measured);
+        members.names(member -> member.votes() && !earlierVoters.contains(member.id()))
+                .forEach(name -> out.progress(name + " has a vote"));
+        if (!ended && members.any(member -> !member.votes() && member.name().equals(node.name()))) {
             throw ToolException.unknown(
                     node.name() + " streams, but has no vote yet",
                     "It gets one when enough other members respond. Start those that are down, or remove them. See"
@@ -81,32 +76,17 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     private boolean awaitVotes() throws InterruptedException {
         final long begin = System.nanoTime();
         return Wait.until(Primary.PATIENCE, () -> {
-            final List<MemberStatus> members = primary.ask(Members::measured).stream()
-                    .filter(MemberStatus::isAtActiveSite)
-                    .toList();
-            final boolean enough = members.stream()
-                            .filter(member -> member.votes() || member.isReady())
-                            .count()
-                    >= 3;
+            final Members site = new Members(primary.ask(Members::measured).with(MemberStatus::isAtActiveSite));
             // Another learner can be restarting just now.
-            return enough
-                    ? members.stream().noneMatch(member -> !member.votes() && member.isReady())
-                    : members.size() < 3 || System.nanoTime() - begin > RESTART.toNanos();
+            return site.with(member -> member.votes() || member.isReady()).size() >= 3
+                    ? !site.any(member -> !member.votes() && member.isReady())
+                    : site.all().size() < 3 || System.nanoTime() - begin > RESTART.toNanos();
         });
     }
 
-    private void awaitPeerPort() throws IOException, InterruptedException {
-        if (!Wait.until(Primary.PATIENCE, () -> Ports.responds(node.host(), node.port()) || !service.isRunning())
-                || hasStopped()) {
-            throw ToolException.failed(
-                    "pgraft has not started on this server",
-                    "Find the reason in " + service.logName() + ", and repeat the command.");
-        }
-    }
-
     private void addLearner(Session session) {
-        final List<MemberStatus> members = Members.measured(session);
-        if (members.stream().anyMatch(member -> member.serverName().equals(node.name()) && member.id() != node.id())) {
+        final Members members = Members.measured(session);
+        if (members.any(member -> member.serverName().equals(node.name()) && member.id() != node.id())) {
             throw ToolException.failed(
                     "another server has joined as " + node.name() + " meanwhile",
                     "Repeat the command with another --name.");
@@ -125,7 +105,6 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         }
     }
 
-    /** The server restarts itself after a copy, and has no {@code postmaster.pid} meanwhile. */
     private boolean hasStopped() throws InterruptedException {
         return !Wait.until(Duration.ofSeconds(15), service::isRunning);
     }
@@ -134,9 +113,8 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
     private MemberStatus await(Predicate<MemberStatus> wanted) throws InterruptedException {
         long worked = System.nanoTime();
         while (true) {
-            final MemberStatus own = primary.ask(Members::measured).stream()
-                    .filter(member -> member.id() == node.id())
-                    .findAny()
+            final MemberStatus own = primary.ask(Members::measured)
+                    .first(member -> member.id() == node.id())
                     .orElse(null);
             if (own != null && wanted.test(own)) {
                 return own;
@@ -147,7 +125,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             if (own != null && own.healthy() && own.hint() == null) {
                 worked = System.nanoTime();
             }
-            if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || hasStopped()) {
+            if (System.nanoTime() - worked > Primary.PATIENCE.toNanos() || service.hasStopped()) {
                 throw ToolException.unknown(
                                 node.name() + (service.isRunning() ? " is not ready yet" : " has stopped"),
                                 hint(own) + " Then repeat the command, or undo it with pgraft leave.")

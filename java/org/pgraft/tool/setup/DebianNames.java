@@ -11,7 +11,6 @@ import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
@@ -162,9 +161,7 @@ public record DebianNames(long release, Output out, Confirmation confirmation) {
      * @param before the last result. These members remain while they restart
      */
     public static List<String> remaining(Session session, List<String> before) {
-        return Members.measured(session).stream()
-                .filter(member -> member.isMisnamed() || (before.contains(member.name()) && !member.isReady()))
-                .map(MemberStatus::name)
-                .toList();
+        return Members.measured(session)
+                .names(member -> member.isMisnamed() || (before.contains(member.name()) && !member.isReady()));
     }
 }

@@ -6,13 +6,16 @@ import java.nio.file.Files;
 import java.util.Optional;
 import org.pgraft.shared.credentials.Generation;
 import org.pgraft.shared.credentials.SharedCredentials;
+import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Action;
 import org.pgraft.tool.cli.Confirmation;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
+import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Session;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -30,7 +33,6 @@ import picocli.CommandLine.Option;
                     + " of one machine, defaults of initdb, and the rule for the local superuser stay in its files."
         })
 public final class InitCommand implements Action {
-
     @Option(
             names = "--no-share",
             description = "Keep the settings and access rules of this server in its own files. Other members do not"
@@ -90,13 +92,29 @@ public final class InitCommand implements Action {
                 out.say(node.name() + " is a member already; no new cluster was created");
                 service.reload();
             }
-            setup.open(out, () -> {
-                if (share) {
-                    takeOver.run(node.name(), out);
-                    takeOver.end();
-                }
-            });
+            final Primary primary = open(machine, node, out);
+            if (share) {
+                takeOver.run(node.name(), out);
+                takeOver.end();
+            }
+            primary.ask(FaultTolerance::of).report(out);
+            TokenCommand.create(primary, Token.DEFAULT_VALIDITY, out);
         }
+    }
+
+    /** Waits for the primary, and creates the extension and the role of the members. */
+    private static Primary open(Machine machine, Node node, Output out) throws IOException, InterruptedException {
+        out.say("waiting for the primary");
+        final Primary primary = machine.primary();
+        primary.run(session -> {
+            session.createExtension();
+            new MemberRoles(session).repair();
+        });
+        DurableFile.replace(machine.credentials().formed(node.clusterId()), new byte[0], "rw-------");
+        out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))
+                + " is the primary");
+        out.field("member", node.name());
+        return primary;
     }
 
     private Node newNode(Machine machine) throws IOException {

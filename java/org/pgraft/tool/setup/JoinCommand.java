@@ -43,7 +43,6 @@ import picocli.CommandLine.Parameters;
             "On a member that was off during pgraft rotate, it fetches the new credentials."
         })
 public final class JoinCommand implements Action {
-
     /** Certificates are valid since one day before their authority was created. */
     private static final Duration CLOCK_DIFFERENCE_MAX = Duration.ofHours(23);
 
@@ -99,7 +98,7 @@ public final class JoinCommand implements Action {
             }
             checkData(machine, primary);
         }
-        final List<MemberStatus> members = primary.ask(Members::measured);
+        final Members members = primary.ask(Members::measured);
         final Plan plan = new Plan();
         final Node node;
         if (earlier.isPresent() && continues(earlier.get(), machine, members)) {
@@ -202,36 +201,33 @@ public final class JoinCommand implements Action {
     }
 
     /** Whether the server is still the member that its settings describe. Otherwise it joins with a new id. */
-    private boolean continues(Node node, Machine machine, List<MemberStatus> members) throws IOException {
+    private boolean continues(Node node, Machine machine, Members members) throws IOException {
         return node.owns(machine.files())
                 && NodeOptions.isHere(node)
                 && machine.files().isMember()
-                && members.stream()
-                        .anyMatch(member -> member.id() == node.id()
-                                && (!member.isGone() || !member.serverName().equals(replace)));
+                && members.any(member -> member.id() == node.id() && !(member.isGone() && isReplaced(member)));
     }
 
-    private Node newNode(
-            Machine machine, String cluster, List<MemberStatus> members, JoinConnections connections, Primary primary)
+    private boolean isReplaced(MemberStatus member) {
+        return member.serverName().equals(replace);
+    }
+
+    private Node newNode(Machine machine, String cluster, Members members, JoinConnections connections, Primary primary)
             throws IOException, InterruptedException {
         final Optional<Node> earlier = machine.node();
         final String name = options.name(Optional.ofNullable(replace).or(() -> earlier.map(Node::name)));
         final String host = options.host(earlier, Optional.of(connections.contact()));
         final int port = options.port(earlier, host);
-        final Optional<String> replaced = members.stream()
-                .filter(member -> member.serverName().equals(replace))
-                .findAny()
-                .map(MemberStatus::site);
         final Site site = Site.among(
                 members,
                 options.site()
-                        .or(() -> replaced)
+                        .or(() -> members.first(this::isReplaced).map(MemberStatus::site))
                         .or(() -> earlier.filter(node -> node.clusterId().equals(cluster))
                                 .map(node -> node.site().name())),
                 readOnly);
         connections.requireOutgoing();
-        for (MemberStatus member : members) {
-            if (!member.serverName().equals(replace)
+        for (MemberStatus member : members.all()) {
+            if (!isReplaced(member)
                     && (member.serverName().equals(name) || (member.host().equals(host) && member.port() == port))) {
                 throw ToolException.failed(
                         "the cluster already has a member " + member.serverName() + " at "
@@ -242,22 +238,20 @@ public final class JoinCommand implements Action {
         }
         connections.requireIncoming(host, port, machine.port());
         final int id = confirmation.isDryRun()
-                ? members.get(members.size() - 1).id() + 1
+                ? members.all().get(members.all().size() - 1).id() + 1
                 : primary.ask(session -> new MemberRoles(session).nextNodeId());
         return new Node(cluster, id, name, host, port, connections.witness(), false, site);
     }
 
-    private void planReplacement(Plan plan, List<MemberStatus> members, Primary primary) {
+    private void planReplacement(Plan plan, Members members, Primary primary) {
         if (replace == null) {
             return;
         }
-        final Optional<MemberStatus> old = members.stream()
-                .filter(member -> member.serverName().equals(replace))
-                .findAny();
+        final Optional<MemberStatus> old = members.first(this::isReplaced);
         if (old.isEmpty()) {
             // An interrupted command can have removed it.
             plan.note("warning: there is no member " + replace + ", so none is removed; the members are "
-                    + members.stream().map(MemberStatus::serverName).collect(Collectors.joining(", ")));
+                    + members.all().stream().map(MemberStatus::serverName).collect(Collectors.joining(", ")));
             return;
         }
         if (!old.get().isGone()) {

@@ -4,7 +4,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.pgraft.shared.os.DurableFile;
@@ -97,7 +96,7 @@ public final class LeaveCommand implements Action {
                 && !(force && files.knowsOthers());
         if (node.owns(files) && files.isMember() && !force && NodeOptions.isHere(node)) {
             final Primary primary = machine.primary();
-            final List<MemberStatus> members;
+            final Members members;
             try (Session session = Wait.retry(Duration.ofSeconds(15), primary::connect)) {
                 session.rows("BEGIN");
                 // An interrupted init may not have created it. The end of the session undoes this.
@@ -107,15 +106,15 @@ public final class LeaveCommand implements Action {
                 throw e.withHint(
                         "Start the servers. If the cluster no longer exists, or has removed this member, use --force.");
             }
-            if (onlyVoter && members.size() > 1) {
+            if (onlyVoter && members.all().size() > 1) {
                 throw ToolException.failed(
                         node.name() + " is the only member with a vote",
-                        members.stream().allMatch(MemberStatus::isAtActiveSite)
+                        members.all().stream().allMatch(MemberStatus::isAtActiveSite)
                                 ? "First run pgraft leave on the other members, or remove them with pgraft remove."
                                 : "To continue at another site, first run pgraft switchover --site. Otherwise first"
                                         + " run pgraft leave on the other members.");
             }
-            if (!onlyVoter && members.stream().anyMatch(member -> member.id() == node.id())) {
+            if (!onlyVoter && members.any(member -> member.id() == node.id())) {
                 plan.add(
                         "remove " + node.name() + " from the cluster; if it is the primary, switch over first",
                         () -> primary.run(session -> remove(node, session, out)));

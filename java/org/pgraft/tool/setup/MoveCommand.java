@@ -155,11 +155,7 @@ public final class MoveCommand implements Action {
 
     private static void await(Machine machine, Service service, Node node, List<InetSocketAddress> contacts, Output out)
             throws IOException, InterruptedException {
-        if (!Wait.until(Primary.PATIENCE, () -> Ports.responds(node.host(), node.port()))) {
-            throw ToolException.failed(
-                    "pgraft has not started on this server",
-                    "Find the reason in " + service.logName() + ", and repeat the command.");
-        }
+        service.awaitPeerPort(node);
         out.field("member", node.name());
         out.field("address", node.host());
         final List<InetSocketAddress> others = machine.files().otherVoters();

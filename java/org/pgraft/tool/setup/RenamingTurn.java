@@ -1,7 +1,6 @@
 package org.pgraft.tool.setup;
 
 import java.io.IOException;
-import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiPredicate;
@@ -83,18 +82,16 @@ final class RenamingTurn {
 
     /** With fewer than three votes, the time never gets better. */
     private boolean canSpare(Session session) {
-        final List<MemberStatus> members = Members.measured(session);
-        for (MemberStatus member : members) {
+        final Members members = Members.measured(session);
+        for (MemberStatus member : members.all()) {
             if (!member.isReady() && !member.isGone()) {
                 return waitFor(member.name() + " is not ready.");
             }
         }
         final FaultTolerance tolerance = FaultTolerance.of(session);
         return Boolean.TRUE.equals(tolerance.survives())
-                || members.stream().filter(MemberStatus::votes).count() < 3
-                || waitFor(members.stream()
-                        .filter(MemberStatus::isGone)
-                        .findFirst()
+                || members.with(MemberStatus::votes).size() < 3
+                || waitFor(members.first(MemberStatus::isGone)
                         .map(member -> member.name() + " is not ready.")
                         .orElse(tolerance.message()));
     }
@@ -129,9 +126,8 @@ final class RenamingTurn {
         long deadline = System.nanoTime() + Primary.PATIENCE.toNanos();
         while (true) {
             try (Session session = Target.at(server.data()).connect()) {
-                final MemberStatus self = Members.measured(session).stream()
-                        .filter(member -> member.id() == node)
-                        .findAny()
+                final MemberStatus self = Members.measured(session)
+                        .first(member -> member.id() == node)
                         .orElseThrow(() -> ToolException.failed(
                                 "this server is not a member", "Stop it, and repeat the command."));
                 deadline = System.nanoTime() + Primary.PATIENCE.toNanos();

@@ -81,7 +81,7 @@ public final class RotateCommand implements Action {
                 .map(row -> row.text("member"))
                 .toList();
         // Only now has the leader noticed a member that has just failed.
-        final List<MemberStatus> members = machine.primary().ask(RotateCommand::withSites);
+        final Members members = machine.primary().ask(RotateCommand::withSites);
         checkMajority(members, off);
         checkFenced(members, off);
         checkSites(members, off);
@@ -103,8 +103,7 @@ public final class RotateCommand implements Action {
         }
         off.forEach(name -> plan.note(
                 "warning: " + name + " does not respond; it can return only with pgraft join and a new token"));
-        members.stream()
-                .filter(member -> member.is(ServerState.COPYING))
+        members.with(member -> member.is(ServerState.COPYING))
                 .forEach(member -> plan.note("warning: " + member.name()
                         + " must begin its copy again; if pgraft join runs there, repeat it"));
         final List<Generation> before = machine.credentials().read().accepted();
@@ -118,21 +117,17 @@ public final class RotateCommand implements Action {
     }
 
     /** Without an answer of the leader, a server knows the members, but no sites. */
-    private static List<MemberStatus> withSites(Session session) {
-        final List<MemberStatus> members = Members.measured(session);
-        if (session.text("SHOW pgraft.failover").equals("on")
-                && members.stream().allMatch(member -> member.site() == null)) {
+    private static Members withSites(Session session) {
+        final Members members = Members.measured(session);
+        if (members.hasFailover() && members.sites().isEmpty()) {
             throw Members.noLeader();
         }
         return members;
     }
 
-    private static void checkMajority(List<MemberStatus> members, List<String> off) {
-        final List<MemberStatus> voters =
-                members.stream().filter(MemberStatus::votes).toList();
-        final List<MemberStatus> missing = voters.stream()
-                .filter(member -> off.contains(member.serverName()))
-                .toList();
+    private static void checkMajority(Members members, List<String> off) {
+        final List<MemberStatus> voters = members.with(MemberStatus::votes);
+        final List<MemberStatus> missing = members.with(member -> member.votes() && off.contains(member.serverName()));
         if (2 * missing.size() >= voters.size() || missing.stream().anyMatch(MemberStatus::healthy)) {
             throw ToolException.notAccepted(
                     "the cluster needs " + String.join(", ", off)
@@ -142,11 +137,9 @@ public final class RotateCommand implements Action {
     }
 
     /** A member that refuses the new credentials could never learn of the recovery. */
-    private static void checkFenced(List<MemberStatus> members, List<String> off) {
-        final List<String> lost = members.stream()
-                .filter(member -> member.isFromBeforeRecovery() && off.contains(member.serverName()))
-                .map(MemberStatus::name)
-                .toList();
+    private static void checkFenced(Members members, List<String> off) {
+        final List<String> lost =
+                members.names(member -> member.isFromBeforeRecovery() && off.contains(member.serverName()));
         if (!lost.isEmpty()) {
             throw ToolException.notAccepted(
                             "some members have not returned since the recovery: " + String.join(", ", lost),
@@ -156,8 +149,8 @@ public final class RotateCommand implements Action {
     }
 
     /** A site that does not respond may have taken over. With other credentials, it could not fence this one. */
-    private static void checkSites(List<MemberStatus> members, List<String> off) {
-        members.stream()
+    private static void checkSites(Members members, List<String> off) {
+        members.all().stream()
                 .filter(member -> member.site() != null && !member.isAtActiveSite() && !member.isAtReadOnlySite())
                 .collect(Collectors.groupingBy(MemberStatus::site))
                 .forEach((site, there) -> {

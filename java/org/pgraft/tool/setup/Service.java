@@ -3,6 +3,7 @@ package org.pgraft.tool.setup;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
@@ -12,8 +13,10 @@ import java.util.stream.Stream;
 import org.pgraft.shared.os.DurableFile;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
+import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.machine.Account;
 import org.pgraft.tool.machine.LocalServer;
+import org.pgraft.tool.machine.Ports;
 import org.pgraft.tool.machine.Programs;
 import org.pgraft.tool.machine.RootHelper;
 import org.pgraft.tool.root.ServerSteps;
@@ -102,6 +105,20 @@ record Service(LocalServer server, Optional<String> unit, Path log) {
 
     boolean isRunning() {
         return server.postmaster().isPresent();
+    }
+
+    /** The server restarts itself after a copy, and has no {@code postmaster.pid} meanwhile. */
+    boolean hasStopped() throws InterruptedException {
+        return !Wait.until(Duration.ofSeconds(15), this::isRunning);
+    }
+
+    void awaitPeerPort(Node node) throws InterruptedException {
+        if (!Wait.until(Primary.PATIENCE, () -> Ports.responds(node.host(), node.port()) || !isRunning())
+                || hasStopped()) {
+            throw ToolException.failed(
+                    "pgraft has not started on this server",
+                    "Find the reason in " + logName() + ", and repeat the command.");
+        }
     }
 
     void stop() throws IOException, InterruptedException {

@@ -9,14 +9,11 @@ import java.util.stream.Stream;
 import org.pgraft.shared.credentials.CredentialsDirectory;
 import org.pgraft.shared.credentials.ImageCertificate;
 import org.pgraft.shared.credentials.SharedCredentials;
-import org.pgraft.shared.os.DurableFile;
 import org.pgraft.shared.version.LaterVersionException;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.Plan;
 import org.pgraft.tool.cli.ToolException;
-import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.machine.LocalServer;
-import org.pgraft.tool.network.Token;
 import org.pgraft.tool.sql.Session;
 
 /** Plans what init, join and move have in common: the credentials, the settings, and the restart. */
@@ -121,24 +118,5 @@ record Setup(Machine machine, Service service, Node node, SharedCredentials shar
             config.set("shared_preload_libraries", others.isEmpty() ? "pgraft" : others + ", pgraft");
         }
         config.admitMembers();
-    }
-
-    /**
-     * Waits for the primary, creates the extension and the role of the members, runs a last step, and prints a token.
-     */
-    void open(Output out, Plan.Step last) throws IOException, InterruptedException {
-        out.say("waiting for the primary");
-        final Primary primary = machine.primary();
-        primary.run(session -> {
-            session.createExtension();
-            new MemberRoles(session).repair();
-        });
-        DurableFile.replace(machine.credentials().formed(node.clusterId()), new byte[0], "rw-------");
-        out.say(primary.ask(session -> session.text("SELECT coalesce(pgraft_primary(), $1)", node.name()))
-                + " is the primary");
-        out.field("member", node.name());
-        last.run();
-        primary.ask(FaultTolerance::of).report(out);
-        TokenCommand.create(primary, Token.DEFAULT_VALIDITY, out);
     }
 }

@@ -21,16 +21,15 @@ record Site(String name, boolean readOnly) {
      * @param wanted the site in the options or in its earlier settings
      * @param readOnly whether the options say so. Otherwise the members of the site decide
      */
-    static Site among(List<MemberStatus> members, Optional<String> wanted, boolean readOnly) {
-        final List<String> sites = new Members(members).sites();
+    static Site among(Members members, Optional<String> wanted, boolean readOnly) {
+        final List<String> sites = members.sites();
         if (wanted.isEmpty() && (sites.size() > 1 || readOnly)) {
             throw ToolException.usage(
                     readOnly ? "--read-only needs --site" : "the cluster has several sites",
                     "Specify --site. The present sites are " + String.join(", ", sites) + ".");
         }
         final String name = wanted.orElse(sites.isEmpty() ? DEFAULT : sites.get(0));
-        final Optional<MemberStatus> other =
-                members.stream().filter(member -> name.equals(member.site())).findAny();
+        final Optional<MemberStatus> other = members.first(member -> name.equals(member.site()));
         if (readOnly && other.filter(member -> !member.isAtReadOnlySite()).isPresent()) {
             throw ToolException.usage("site " + name + " is not read-only", "Choose another name with --site.");
         }
