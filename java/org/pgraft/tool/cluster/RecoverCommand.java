@@ -48,9 +48,7 @@ public final class RecoverCommand extends ClusterCommand.Timed {
             lastCommit().ifPresent(plan::add);
         } else {
             // The votes need the extension, and the recovery cannot be undone.
-            try (Session session = target.connect()) {
-                Members.read(session);
-            }
+            target.ask(session -> session.rows("SELECT pgraft_get_worker_state()"));
         }
         final String founder = named(members, "chosen").get(0);
         members.stream()

@@ -105,10 +105,6 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
         }
     }
 
-    private boolean hasStopped() throws InterruptedException {
-        return !Wait.until(Duration.ofSeconds(15), service::isRunning);
-    }
-
     /** A copy can take days. So there is a time limit only while the server is unreachable, or needs an operator. */
     private MemberStatus await(Predicate<MemberStatus> wanted) throws InterruptedException {
         long worked = System.nanoTime();
