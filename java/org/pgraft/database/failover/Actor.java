@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.SlotName;
@@ -26,17 +27,15 @@ final class Actor {
     private final PostgresServer server;
     private final ClusterAccess group;
     private final HandOverControl steps;
-    private final Explainer explainer;
     private final FailoverPrimary primary;
     private final String ownSlot;
     private final StopGuard stopGuard = new StopGuard();
 
-    Actor(RoundContext context, HandOverControl steps, Explainer explainer) {
+    Actor(RoundContext context, HandOverControl steps) {
         this.context = context;
         this.server = context.server();
         this.group = context.group();
         this.steps = steps;
-        this.explainer = explainer;
         ownSlot = context.ownSlot();
         primary = new FailoverPrimary(
                 context.options().settings(), server, context.options().rules(), group.names(), context.clock());
@@ -61,7 +60,7 @@ final class Actor {
                 context.self(),
                 group.voters(),
                 seen.view(),
-                explainer.isAnswered(context.known().view()),
+                context.known().isAnswered(),
                 context.clock().nanos()));
         if (seen.standing() == Observation.Standing.REMOVED) {
             server.leave();
@@ -78,14 +77,25 @@ final class Actor {
                 view.unarchived(),
                 context.machine().archive().latestAfter(seen.own().end().epoch()));
         // While this node leaves the group or stops, the members are unknown. Their slots must remain.
-        if (group.members().isEmpty()) {
+        final Set<Integer> members = group.members();
+        if (members.isEmpty()) {
             return;
         }
-        server.peers(ownSlot, peers(view));
+        final List<PostgresServer.Peer> peers = new ArrayList<>();
+        final Map<Integer, String> addresses = new HashMap<>();
+        for (int node : members.stream().filter(member -> !primary.isWitness(member)).toList()) {
+            final LeaderView.Server known = view.servers().get(node);
+            addresses.put(node, known == null ? "" : known.address());
+            if (node != context.self()) {
+                peers.add(new PostgresServer.Peer(
+                        node, SlotName.of(node, group.names().apply(node)), known == null ? 0 : known.end()));
+            }
+        }
+        server.peers(ownSlot, peers);
         // Poolers compare the timelines of a generation, so the WAL of this server must belong to it.
         if (!seen.state().orders().recovery().isPending(context.self())) {
             server.announce(new PostgresServer.Membership(
-                    group.generation(), context.self(), addresses(view), group.removed()));
+                    group.generation(), context.self(), addresses, group.removed()));
         }
     }
 
@@ -117,28 +127,5 @@ final class Actor {
     /** What a primary waits for. */
     Condition conditionOfPrimary() {
         return primary.condition();
-    }
-
-    private List<PostgresServer.Peer> peers(LeaderView seen) {
-        final List<PostgresServer.Peer> peers = new ArrayList<>();
-        for (int node : group.members()) {
-            if (node != context.self() && !primary.isWitness(node)) {
-                final LeaderView.Server known = seen.servers().get(node);
-                peers.add(new PostgresServer.Peer(
-                        node, SlotName.of(node, group.names().apply(node)), known == null ? 0 : known.end()));
-            }
-        }
-        return peers;
-    }
-
-    private Map<Integer, String> addresses(LeaderView seen) {
-        final Map<Integer, String> addresses = new HashMap<>();
-        for (int node : group.members()) {
-            if (!primary.isWitness(node)) {
-                final LeaderView.Server known = seen.servers().get(node);
-                addresses.put(node, known == null ? "" : known.address());
-            }
-        }
-        return addresses;
     }
 }

@@ -11,6 +11,7 @@ import org.pgraft.database.rules.ReplayLag;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.ReplaceRecord;
 import org.pgraft.node.protocol.Responses;
+import org.pgraft.node.runtime.BootClock;
 import org.pgraft.store.VersionedRecord;
 
 /**
@@ -22,18 +23,24 @@ import org.pgraft.store.VersionedRecord;
 final class ClusterKnowledge {
     private static final long PROPOSAL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
+    /** After this time without an answer, a leader does not respond. An idle node asks rarely. */
+    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis + 3000);
+
     private final int self;
     private final ClusterAccess group;
     private final Runnable requestRound;
+    private final BootClock clock;
     private volatile FailoverState state = FailoverState.INITIAL;
     private volatile LeaderView view = LeaderView.NONE;
+    private volatile long answeredNanos;
     private CompletableFuture<ByteBuffer> proposal = CompletableFuture.completedFuture(null);
 
     /** @param requestRound called when a proposal was accepted */
-    ClusterKnowledge(int self, ClusterAccess group, Runnable requestRound) {
+    ClusterKnowledge(int self, ClusterAccess group, Runnable requestRound, BootClock clock) {
         this.self = self;
         this.group = group;
         this.requestRound = requestRound;
+        this.clock = clock;
     }
 
     /** The state that the last round has read. */
@@ -48,6 +55,22 @@ final class ClusterKnowledge {
 
     void answered(LeaderView answer) {
         view = answer;
+        answeredNanos = clock.nanos();
+    }
+
+    /** How long the leader has not answered. */
+    long silenceNanos() {
+        return clock.nanos() - answeredNanos;
+    }
+
+    /** Whether a leader with a lease answers the reports of this node. */
+    boolean isAnswered() {
+        return view.version() != LeaderView.NONE.version() && !isLeaderSilent();
+    }
+
+    /** Whether no leader answers this node. */
+    boolean isLeaderSilent() {
+        return group.leader() == 0 || silenceNanos() > SILENCE_NANOS;
     }
 
     /** The state that this node has applied. */

@@ -6,16 +6,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.health.Activity;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.PostgresErrors;
 import org.pgraft.database.health.Replay.Stall;
-import org.pgraft.database.health.connections.ConnectionWatch;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.health.status.NoLeader;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.PostgresServer.Problem;
@@ -26,18 +24,18 @@ import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
-import org.pgraft.node.runtime.BootClock;
-import org.pgraft.shared.health.ServerState;
+import org.pgraft.node.runtime.LastingProblem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Finds out what does not work on this server, and reports it to the operators who connect to it.
+ * Finds out what does not work on this server, and reports it to the operators who connect to it. It logs
+ * what lasts.
  *
- * <p>Threads: that of {@link FailoverService}. Any thread may call {@link #withoutLeader}, {@link #answered},
- * {@link #silenceNanos} and {@link #shown}.
+ * <p>Threads: that of {@link FailoverService}. Any thread may call {@link #withoutLeader}.
  */
 final class Explainer {
-    /** After this time without an answer, a leader does not respond. An idle node asks rarely. */
-    private static final long SILENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(Pace.IDLE.millis + 3000);
+    private static final Logger LOG = LoggerFactory.getLogger(Explainer.class);
 
     private static final String MISSING =
             "Mount its disk on {server}, and restart the server. If the data was deleted, stop the server, create a"
@@ -51,66 +49,20 @@ final class Explainer {
             "A slow disk delays elections. Check its load and its limits; the server log there shows the time of an"
                     + " fsync.";
 
-    private final ServerReport.Member self;
+    private final RoundContext context;
     private final PostgresServer server;
-    private final Rebuild rebuild;
-    private final ConnectionWatch connections;
     private final PrimaryHost primaryHost;
     private final ClusterAccess group;
     private final IntFunction<String> names;
-    private final BootClock clock;
+    private final LastingProblem withoutPrimary = new LastingProblem();
+    private final LastingProblem notNormal = new LastingProblem();
 
-    /** When the leader has last answered. */
-    private volatile long answeredNanos;
-
-    /**
-     * What does not work.
-     *
-     * @param noPrimary why this server knows no primary
-     * @param own what the server itself does or waits for, if that is not normal
-     * @param detached whether it should follow the primary, but does not
-     */
-    record Found(Obstacle noPrimary, Obstacle own, boolean detached) {}
-
-    Explainer(
-            ServerReport.Member self,
-            MachineAccess local,
-            PrimaryHost primaryHost,
-            ClusterAccess group,
-            BootClock clock) {
-        this.self = self;
-        this.server = local.postgres();
-        this.rebuild = local.rebuild();
-        this.connections = local.connections();
+    Explainer(RoundContext context, PrimaryHost primaryHost) {
+        this.context = context;
+        this.server = context.server();
         this.primaryHost = primaryHost;
-        this.group = group;
+        this.group = context.group();
         this.names = group.names();
-        this.clock = clock;
-    }
-
-    void answered() {
-        answeredNanos = clock.nanos();
-    }
-
-    /** How long the leader has not answered. */
-    long silenceNanos() {
-        return clock.nanos() - answeredNanos;
-    }
-
-    /** What this server does, as operators see it. */
-    ServerState shown(LeaderView seen) {
-        final LeaderView.LastingState known = seen.states().get(self.node());
-        return isLeaderSilent() ? ServerState.WAITING : known == null ? ServerState.STARTING : known.state();
-    }
-
-    /** Whether a leader with a lease answers the reports of this node. */
-    boolean isAnswered(LeaderView last) {
-        return last.version() != LeaderView.NONE.version() && !isLeaderSilent();
-    }
-
-    /** Whether no leader answers this node. */
-    boolean isLeaderSilent() {
-        return group.leader() == 0 || silenceNanos() > SILENCE_NANOS;
     }
 
     /** Why no leader answers. */
@@ -123,7 +75,7 @@ final class Explainer {
                 .filter(group.voters()::contains)
                 .collect(Collectors.toMap(node -> node, group::silence));
         final Obstacle found = NoLeader.explain(
-                leader == self.node() ? 0 : leader, silent, group.voters().size(), names);
+                leader == context.self() ? 0 : leader, silent, group.voters().size(), names);
         return group.members().isEmpty()
                 ? new Obstacle(found.cause(), (found.hint() + " " + group.foundClusterHint()).strip())
                 : withSlowDisks(found);
@@ -131,20 +83,17 @@ final class Explainer {
 
     /** Each step of an election waits for the disks of a majority. */
     private Obstacle withSlowDisks(Obstacle waiting) {
-        if (waiting.isNone()) {
-            return waiting;
-        }
         final String slow = group.slowDisks().stream().map(names::apply).collect(Collectors.joining(", "));
-        return slow.isEmpty()
+        return waiting.isNone() || slow.isEmpty()
                 ? waiting
-                : new Obstacle(waiting.cause() + "; slow disk on " + slow, (waiting.hint() + " " + SLOW_DISK).strip());
+                : waiting.and(new Obstacle("slow disk on " + slow, SLOW_DISK));
     }
 
     /** Reports to operators who connect to this server what does not work. */
-    Found explain(ServerReport own, LeaderView seen) {
-        final Obstacle noPrimary = isLeaderSilent() ? withoutLeader() : withSlowDisks(seen.obstacle());
+    void explain(ServerReport own, LeaderView seen) {
+        final Obstacle noPrimary = context.known().isLeaderSilent() ? withoutLeader() : withSlowDisks(seen.obstacle());
         final boolean relevant = !own.condition().isNormal() && (noPrimary.isNone() || own.hasOwnObstacle());
-        final Obstacle obstacle = relevant ? own.condition().obstacle().of(names.apply(self.node())) : Obstacle.NONE;
+        final Obstacle obstacle = relevant ? own.condition().obstacle().of(names.apply(own.node())) : Obstacle.NONE;
         final List<Obstacle> all = new ArrayList<>();
         if (!noPrimary.isNone()) {
             all.add(new Obstacle("no primary: " + noPrimary.cause(), noPrimary.hint()));
@@ -155,12 +104,18 @@ final class Explainer {
         // An expired certificate can be the cause of the other problems.
         server.warnings().stream()
                 .filter(warning -> !obstacle.cause().contains(warning.cause()))
-                .forEach(warning -> all.add(warning.of(names.apply(self.node()))));
+                .forEach(warning -> all.add(warning.of(names.apply(own.node()))));
         server.explain(all);
-        return new Found(
-                noPrimary,
-                obstacle,
-                own.role() != Role.PRIMARY && !own.upstream().receiving() && !self.isWitness());
+
+        final long now = context.clock().nanos();
+        if (withoutPrimary.isDue(noPrimary.cause(), now)) {
+            LOG.warn("no primary is available: {}", noPrimary.text());
+        }
+        if (notNormal.isDue(obstacle.cause(), now)) {
+            final boolean detached =
+                    own.role() != Role.PRIMARY && !own.upstream().receiving() && !own.member().isWitness();
+            LOG.warn("{}{}", detached ? "this server does not follow the primary: " : "", obstacle.text());
+        }
     }
 
     /**
@@ -197,22 +152,16 @@ final class Explainer {
         if (own.replay().stall() == Stall.WAITS) {
             warnings.add(0, Stall.WAITS.obstacle());
         }
-        warnings.addAll(connections.warnings());
+        warnings.addAll(context.machine().connections().warnings());
         final boolean works = current.state().works() && current.state() != ServerState.DELAYED;
-        if (warnings.isEmpty() || !works || !current.isNormal()) {
-            return current;
-        }
-        return new Condition(
-                current.state(),
-                new Obstacle(
-                        (current.obstacle().isNone() ? "" : current.obstacle().cause() + "; ")
-                                + warnings.stream().map(Obstacle::cause).collect(Collectors.joining("; ")),
-                        warnings.stream().map(Obstacle::hint).collect(Collectors.joining(" "))));
+        return works && current.isNormal()
+                ? new Condition(current.state(), warnings.stream().reduce(current.obstacle(), Obstacle::and))
+                : current;
     }
 
     private Condition withOwnCommits(ServerReport own, FailoverState state) {
         final OptionalLong commits = NewGeneration.fork(state, own)
-                .map(fork -> rebuild.lostCommits(fork, own.end()))
+                .map(fork -> context.machine().rebuild().lostCommits(fork, own.end()))
                 .orElse(OptionalLong.of(Promotion.UNCOUNTABLE));
         final String number = commits.isEmpty()
                 ? "its commits are being counted"
@@ -230,10 +179,10 @@ final class Explainer {
         if (desired == Activity.OLD_GENERATION) {
             return withOwnCommits(own, state);
         }
-        final Optional<Condition> progress = rebuild.progress();
+        final Optional<Condition> progress = context.machine().rebuild().progress();
         final Optional<PostgresServer.FailedRecovery> failed = server.failedRecovery();
         if (failed.isPresent() && progress.isEmpty()) {
-            return failed.get().condition(clock.nanos());
+            return failed.get().condition(context.clock().nanos());
         }
         if (own.leads(state.epoch())) {
             return primary.isNormal() ? desired.condition() : primary;

@@ -4,14 +4,12 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.pgraft.database.rules.CommitQuorum;
 import org.pgraft.database.rules.Cutover;
-import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Promotion;
 import org.pgraft.database.rules.Promotion.Reason;
 import org.pgraft.database.rules.RollingRestart;
 import org.pgraft.node.runtime.EventKind;
 import org.pgraft.node.runtime.EventSink;
-import org.pgraft.node.runtime.LastingProblem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,8 +23,6 @@ final class FailoverReporter {
 
     private final EventSink events;
     private final IntFunction<String> names;
-    private final LastingProblem withoutPrimary = new LastingProblem();
-    private final LastingProblem notNormal = new LastingProblem();
     private boolean copied;
 
     /** @param names the names of the nodes */
@@ -106,11 +102,6 @@ final class FailoverReporter {
         LOG.warn("{}", loss);
     }
 
-    /** Logs what the server does now. */
-    void next(Desired next) {
-        LOG.info("failover, epoch {}: {}", next.promised(), next.activity().text());
-    }
-
     /** With the default settings, the server log shows only unplanned changes. */
     private static void log(Reason reason, String message) {
         if (reason == Reason.LOST || reason == Reason.FORCED || reason == Reason.UNUSABLE) {
@@ -139,19 +130,6 @@ final class FailoverReporter {
         final String servers =
                 quorum.servers().stream().sorted().map(names::apply).collect(Collectors.joining(", "));
         return "each commit is on " + (quorum.copies() + 1) + " of " + servers;
-    }
-
-    /** Logs what does not work, if it lasts. */
-    void obstacles(Explainer.Found found, long nowNanos) {
-        if (withoutPrimary.isDue(found.noPrimary().cause(), nowNanos)) {
-            LOG.warn("no primary is available: {}", found.noPrimary().text());
-        }
-        if (notNormal.isDue(found.own().cause(), nowNanos)) {
-            LOG.warn(
-                    "{}{}",
-                    found.detached() ? "this server does not follow the primary: " : "",
-                    found.own().text());
-        }
     }
 
     /** Reports once that this server runs with a new copy of the primary. */

@@ -66,7 +66,6 @@ public final class FailoverService {
 
     private final HandOverControl steps;
     private final Explainer explainer;
-    private final FailoverReporter reporter;
     private final PrimaryDecision decision;
     private final FailoverLeader leader;
     private final SiteLags lags = new SiteLags();
@@ -102,7 +101,7 @@ public final class FailoverService {
         this.clock = clock;
         final FailoverSettings settings = options.settings();
         rounds = new Rounds(this::round, clock);
-        known = new ClusterKnowledge(options.self().node(), group, rounds::request);
+        known = new ClusterKnowledge(options.self().node(), group, rounds::request, clock);
         final RoundContext context = new RoundContext(options, machine, group, known, rounds, clock);
         machine.config().onChange(rounds::request);
         machine.cutovers().onChange(rounds::request);
@@ -110,11 +109,9 @@ public final class FailoverService {
 
         final PrimaryHost primaryHost = new PrimaryHost(
                 settings, group::replicationRole, context.ownSlot(), HostNames.KNOWN, rounds::request, clock);
-        final SiteKeeper sites =
-                new SiteKeeper(settings, options.rules(), group, machine.boot(), known::propose, rounds::request);
+        final SiteKeeper sites = new SiteKeeper(context);
         steps = new HandOverControl(server);
-        explainer = new Explainer(options.self(), machine, primaryHost, group, clock);
-        reporter = new FailoverReporter(events, group.names());
+        explainer = new Explainer(context, primaryHost);
         decision = new PrimaryDecision(options.rules(), settings.afterShutdown());
         leader = new FailoverLeader(
                 decision,
@@ -127,10 +124,10 @@ public final class FailoverService {
                 context.timeouts(),
                 rounds::request);
 
-        observer = new Observer(context, sites, explainer, reporter);
+        observer = new Observer(context, sites, events);
         background = new BackgroundTasks(context);
-        planner = new Planner(context, observer, primaryHost, steps, reporter, lags::keptBytes);
-        actor = new Actor(context, steps, explainer);
+        planner = new Planner(context, observer, primaryHost, steps, lags);
+        actor = new Actor(context, steps);
         reporting = new Reporting(context, planner, explainer, sites);
         leading = new Leading(context, leader, sites, lags);
     }
@@ -177,7 +174,7 @@ public final class FailoverService {
         leading.lead(seen);
 
         // Last, because the primary lease does not depend on it.
-        reporter.obstacles(explainer.explain(described, seen.view()), clock.nanos());
+        explainer.explain(described, seen.view());
     }
 
     private Pace pace(Observation seen, long now) {
@@ -257,7 +254,7 @@ public final class FailoverService {
 
     /** Whether a leader with a lease answers the reports of this node. */
     public boolean isAnswered() {
-        return explainer.isAnswered(known.view());
+        return known.isAnswered();
     }
 
     /** Why no leader answers. */
@@ -302,7 +299,7 @@ public final class FailoverService {
 
     /** How far the other sites are behind; empty while no leader answers. */
     public List<SiteLag> siteLags() {
-        return explainer.silenceNanos() < LAG_NANOS ? lags.bySite(known.state(), clock.nanos()) : List.of();
+        return known.silenceNanos() < LAG_NANOS ? lags.bySite(known.state(), clock.nanos()) : List.of();
     }
 
     /** Whether the last round has found this server to be the primary, and without a fault. */
@@ -312,7 +309,7 @@ public final class FailoverService {
 
     /** The health of this server, as the last round has found it. */
     public ServerHealth health() {
-        return observer.health(explainer.silenceNanos() < LAG_NANOS ? leader.written() : ServerStatus.UNKNOWN);
+        return observer.health(known.silenceNanos() < LAG_NANOS ? leader.written() : ServerStatus.UNKNOWN);
     }
 
     /** What this node knows about the primary, for people. Asks the leader for the servers. */

@@ -89,7 +89,7 @@ final class Leading {
         }
         if (known.view().served()
                 && knowsServers()
-                && sites.lead(context.self(), state, leader.cluster(state, group.members()), now)) {
+                && sites.lead(state, leader.cluster(state, group.members()), now)) {
             context.rounds().changed();
         }
     }

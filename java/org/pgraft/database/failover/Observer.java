@@ -2,6 +2,7 @@ package org.pgraft.database.failover;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.health.status.ServerHealth;
 import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.health.status.StandbyFreshness;
@@ -15,6 +16,7 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.runtime.EventSink;
 
 /**
  * The first phase of a round: reads the server, the replicated state and the last answer of the leader.
@@ -29,7 +31,6 @@ final class Observer {
     private final PostgresServer server;
     private final BootClock clock;
     private final SiteKeeper sites;
-    private final Explainer explainer;
     private final FailoverReporter reporter;
     private final ClientProbe probe;
     private final ReplayWatch replay = new ReplayWatch();
@@ -41,13 +42,12 @@ final class Observer {
     /** Null before the first observation. */
     private volatile Last last;
 
-    Observer(RoundContext context, SiteKeeper sites, Explainer explainer, FailoverReporter reporter) {
+    Observer(RoundContext context, SiteKeeper sites, EventSink events) {
         this.context = context;
         this.server = context.server();
         this.clock = context.clock();
         this.sites = sites;
-        this.explainer = explainer;
-        this.reporter = reporter;
+        reporter = new FailoverReporter(events, context.group().names());
         probe = new ClientProbe(context.machine().isDiskBusy());
     }
 
@@ -72,10 +72,7 @@ final class Observer {
             context.rounds().changed();
         }
         final boolean usable = server.problem() != Problem.INVALID_FILES && fault == Fault.NONE;
-        final ServerReport.Member member = sites.describe(
-                context.options().self(),
-                server.maintenance().isConfigured(),
-                context.machine().connections().results());
+        final ServerReport.Member member = sites.describe();
         return server.report(usable ? member : member.withLowestPriority())
                 .map(found -> found.withFault(fault).withStall(replay.check(found, server.replayStall(), now)));
     }
@@ -112,7 +109,7 @@ final class Observer {
     private void updateHealth(Observation seen) {
         final ServerReport own = seen.own();
         final boolean open = server.isReadable() && !server.maintenance().isClosed(clock.nanos());
-        freshness.see(own, seen.state(), seen.view(), clock.nanos() - explainer.silenceNanos());
+        freshness.see(own, seen.state(), seen.view(), clock.nanos() - context.known().silenceNanos());
         // Until this node has caught up, its store has the state from before its start. A primary has its lease.
         final boolean current = reported != null || own.role() == ServerReport.Role.PRIMARY;
         last = new Last(
@@ -147,9 +144,11 @@ final class Observer {
         final long now = clock.nanos();
         final long waitNanos =
                 TimeUnit.MILLISECONDS.toNanos(context.options().settings().fenceWaitMillis());
+        final LeaderView.LastingState known = context.known().view().states().get(context.self());
+        final ServerState shown = known == null ? ServerState.STARTING : known.state();
         return ServerHealth.of(
                 found.server(),
-                freshness.correct(explainer.shown(context.known().view()), found.server()),
+                freshness.correct(context.known().isLeaderSilent() ? ServerState.WAITING : shown, found.server()),
                 found.readable(),
                 freshness.isCurrent(now),
                 found.state(),

@@ -3,7 +3,6 @@ package org.pgraft.database.failover;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.pgraft.database.config.ServerConfig;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
@@ -12,7 +11,6 @@ import org.pgraft.database.localserver.PostgresServer.Problem;
 import org.pgraft.database.localserver.ServerMaintenance;
 import org.pgraft.database.rules.Desired;
 import org.pgraft.database.rules.FailoverState;
-import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.RestartDecision;
 import org.pgraft.database.rules.RestartDecision.Step;
 import org.pgraft.database.rules.RollingRestart;
@@ -34,10 +32,9 @@ final class PlannedRestarts {
     private static final Set<Desired.Action> REBUILDING =
             Set.of(Desired.Action.COPY, Desired.Action.REWIND, Desired.Action.RECOVER);
 
+    private final RoundContext context;
     private final PostgresServer server;
     private final ServerConfig config;
-    private final ClusterAccess group;
-    private final Consumer<FailoverState> propose;
     private Step step = Step.NONE;
 
     /** The state of the restart in the last round, and since when it has not changed. */
@@ -45,12 +42,10 @@ final class PlannedRestarts {
 
     private long progressNanos;
 
-    /** @param propose proposes the next replicated state, unless another proposal is open */
-    PlannedRestarts(PostgresServer server, ServerConfig config, ClusterAccess group, Consumer<FailoverState> propose) {
-        this.server = server;
-        this.config = config;
-        this.group = group;
-        this.propose = propose;
+    PlannedRestarts(RoundContext context) {
+        this.context = context;
+        this.server = context.server();
+        this.config = context.machine().config();
     }
 
     /**
@@ -58,7 +53,11 @@ final class PlannedRestarts {
      *
      * @param action what failover has last decided for the server
      */
-    boolean round(ServerReport own, FailoverState state, LeaderView seen, Desired.Action action, long nowNanos) {
+    boolean round(Observation seen, Desired.Action action) {
+        final ServerReport own = seen.own();
+        final FailoverState state = seen.state();
+        final ClusterAccess group = context.group();
+        final long nowNanos = context.clock().nanos();
         final ServerMaintenance maintenance = server.maintenance();
         final RollingRestart order = state.orders().restart();
         final boolean awaited =
@@ -78,7 +77,7 @@ final class PlannedRestarts {
                     && maintenance.needsRestart()
                     && !cannotStart(outcome.get())
                     && state.primary() != own.node()
-                    && RestartDecision.canSpare(own.node(), group.voters(), seen);
+                    && RestartDecision.canSpare(own.node(), group.voters(), seen.view());
             if (outcome.isEmpty() || restart) {
                 // A server that already serves clients is closed only if there is a configuration.
                 if (config.exists() || !server.isReadable() || maintenance.isClosed(nowNanos)) {
@@ -100,8 +99,8 @@ final class PlannedRestarts {
                     config.isDelayed(),
                     nowNanos - progressNanos > STALLED_NANOS,
                     maintenance.limitsWal());
-            step = new RestartDecision(state, seen, members, group.voters(), own, local).next();
-            step.change().map(state::withOrders).ifPresent(propose);
+            step = new RestartDecision(state, seen.view(), members, group.voters(), own, local).next();
+            step.change().map(state::withOrders).ifPresent(context.known()::propose);
         }
         return step.restart();
     }
@@ -111,7 +110,7 @@ final class PlannedRestarts {
     }
 
     /** Adds what concerns the configuration to a condition. The status page shows it, so it contains no values. */
-    Condition explain(Condition condition, int self, FailoverState state) {
+    Condition explain(Condition condition, FailoverState state) {
         if (!condition.isNormal()) {
             return condition;
         }
@@ -123,7 +122,7 @@ final class PlannedRestarts {
                             "The server log of {server} and pgraft config show have the reason. Correct the"
                                     + " configuration, or correct the machine and run pgraft restart --pending."));
         }
-        if (state.orders().restart().failed() == self) {
+        if (state.orders().restart().failed() == context.self()) {
             return new Condition(
                     condition.state(),
                     new Obstacle(

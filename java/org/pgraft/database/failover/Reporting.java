@@ -103,7 +103,6 @@ final class Reporting {
             final LeaderView before = context.known().view();
             context.known().answered(answer);
             sites.answered(answer, clock.nanos() - sent);
-            explainer.answered();
             if (!answer.served() || !answer.hasSameServers(before)) {
                 context.rounds().changed();
             }

@@ -1,19 +1,15 @@
 package org.pgraft.database.failover;
 
 import java.util.Arrays;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
-import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.SiteReport;
 import org.pgraft.database.sites.VoteDecision;
-import org.pgraft.node.settings.FailoverSettings;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,12 +30,8 @@ final class SiteKeeper {
     /** The shortest of so many round trips counts, because a busy machine delays some of them. */
     private static final int ROUND_TRIPS = 32;
 
-    private final FailoverSettings settings;
-    private final Rules rules;
+    private final RoundContext context;
     private final ClusterAccess group;
-    private final LastBoot boot;
-    private final Consumer<FailoverState> propose;
-    private final Runnable requestRound;
 
     /** The monitor of this array guards it and {@link #answers}. */
     private final long[] roundTripNanos = new long[ROUND_TRIPS];
@@ -54,26 +46,16 @@ final class SiteKeeper {
 
     private long targetNanos;
 
-    SiteKeeper(
-            FailoverSettings settings,
-            Rules rules,
-            ClusterAccess group,
-            LastBoot boot,
-            Consumer<FailoverState> propose,
-            Runnable requestRound) {
-        this.settings = settings;
-        this.rules = rules;
-        this.group = group;
-        this.boot = boot;
-        this.propose = propose;
-        this.requestRound = requestRound;
+    SiteKeeper(RoundContext context) {
+        this.context = context;
+        this.group = context.group();
     }
 
     /** Called when the leader has answered a report. */
     void answered(LeaderView answer, long waitedNanos) {
         if (cold && answer.served()) {
             cold = false;
-            boot.renew().run();
+            context.machine().boot().renew().run();
         }
         synchronized (roundTripNanos) {
             roundTripNanos[(int) (answers++ % ROUND_TRIPS)] = waitedNanos;
@@ -81,7 +63,8 @@ final class SiteKeeper {
     }
 
     /** Returns the server of this node with its site, and without a priority while it has no vote. */
-    ServerReport.Member describe(ServerReport.Member self, boolean configured, Map<Integer, Boolean> connections) {
+    ServerReport.Member describe() {
+        final ServerReport.Member self = context.options().self();
         final long shortest;
         synchronized (roundTripNanos) {
             shortest = Arrays.stream(roundTripNanos)
@@ -90,14 +73,14 @@ final class SiteKeeper {
                     .orElse(0);
         }
         final ServerReport.Member member = self.with(new SiteReport(
-                settings.site(),
-                settings.siteReadOnly(),
-                rules.mayLead(self.priority()),
+                context.options().settings().site(),
+                context.options().settings().siteReadOnly(),
+                context.options().rules().mayLead(self.priority()),
                 cold,
-                boot.differs(),
-                configured,
+                context.machine().boot().differs(),
+                context.server().maintenance().isConfigured(),
                 (int) TimeUnit.NANOSECONDS.toMillis(shortest),
-                connections));
+                context.machine().connections().results()));
         return group.isLearner(self.node()) ? member.asLearner() : member;
     }
 
@@ -110,13 +93,13 @@ final class SiteKeeper {
     }
 
     /** As the leader: takes the next step. Returns whether there is more to do. */
-    boolean lead(int self, FailoverState state, Cluster cluster, long now) {
+    boolean lead(FailoverState state, Cluster cluster, long now) {
         if (!target.isEmpty()
                 && now - targetNanos > SWITCH_NANOS
                 && state.orders().successor() == 0) {
             LOG.warn("canceling the switch to site {}, because it takes too long", target);
-            propose.accept(
-                    state.withOrders(state.orders().with(state.orders().sites().withTarget(""))));
+            context.known()
+                    .propose(state.withOrders(state.orders().with(state.orders().sites().withTarget(""))));
             return true;
         }
         if (!step.isDone()
@@ -124,22 +107,23 @@ final class SiteKeeper {
                 || group.members().isEmpty()) {
             return true;
         }
-        final Optional<VoteDecision.Step> next = new VoteDecision(rules, state, cluster, group.voters()).next();
-        next.ifPresent(found -> take(found, self, state, now));
+        final Optional<VoteDecision.Step> next =
+                new VoteDecision(context.options().rules(), state, cluster, group.voters()).next();
+        next.ifPresent(found -> take(found, state, now));
         return next.isPresent();
     }
 
-    private void take(VoteDecision.Step next, int self, FailoverState state, long now) {
+    private void take(VoteDecision.Step next, FailoverState state, long now) {
         if (next instanceof VoteDecision.Change change) {
-            propose.accept(change.next());
+            context.known().propose(change.next());
         } else if (next instanceof VoteDecision.Vote vote) {
             stepNanos = now;
-            if (vote.node() == self) {
+            if (vote.node() == context.self()) {
                 group.transferLeadership(state.primary());
                 step = CompletableFuture.completedFuture(false);
             } else {
                 step = group.setVote(vote.node(), vote.wanted());
-                step.thenRun(requestRound);
+                step.thenRun(context.rounds()::request);
             }
         }
     }

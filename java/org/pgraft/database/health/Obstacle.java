@@ -28,6 +28,11 @@ public record Obstacle(String cause, String hint) {
         return new Obstacle(cause, hint.replace(SERVER, server));
     }
 
+    /** Returns one obstacle with both causes and both hints. */
+    public Obstacle and(Obstacle other) {
+        return new Obstacle(isNone() ? other.cause : cause + "; " + other.cause, (hint + " " + other.hint).strip());
+    }
+
     /** The text for the server log. */
     public String text() {
         return hint.isEmpty() ? cause : cause + ". " + hint;
