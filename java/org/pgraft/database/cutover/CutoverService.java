@@ -18,6 +18,7 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.upgrade.Aftercare;
 import org.pgraft.shared.health.ServerState;
+import org.pgraft.database.upgrade.DebianStart;
 
 /**
  * Takes the steps of this server in a cutover, as {@link CutoverDecision} decides them.
@@ -66,6 +67,7 @@ public final class CutoverService {
 
     private boolean busy;
     private boolean standbyKept;
+    private Optional<DebianStart> misnamed = Optional.empty();
 
     /** Why the server could not get its new files, or cannot read them. */
     private Optional<CutoverFinding> failure = Optional.empty();
@@ -107,7 +109,7 @@ public final class CutoverService {
             return Wish.NONE;
         }
         if (attempt == null) {
-            work.inspectInstallation();
+            misnamed = work.misnamed();
         }
         standbyKept = state.origin().kept() != 0;
         final CutoverDecision decision = new CutoverDecision(
@@ -170,7 +172,7 @@ public final class CutoverService {
 
     /** The code for what {@link #explain} adds, as the column {@code cutover} of the status; can be empty. */
     public String column() {
-        return failure.map(found -> found.code().word()).orElse(work.isMisnamed() ? "misnamed" : "");
+        return failure.map(found -> found.code().word()).orElse(misnamed.isPresent() ? "misnamed" : "");
     }
 
     /** Replaces a condition if the server cannot get or read its new files. Warns of an outdated name on Debian. */
@@ -178,6 +180,8 @@ public final class CutoverService {
         return failure.map(found -> new Condition(
                         found.code() == CutoverFinding.Code.UNVERIFIED ? condition.state() : ServerState.FAILED,
                         new Obstacle(found.message(), (found.hint() + " {server} then continues by itself.").strip())))
-                .orElseGet(() -> work.explain(condition, standbyKept));
+                .or(() -> misnamed.filter(any -> condition.state().works())
+                        .map(start -> condition.and(start.warning(work.release(), standbyKept))))
+                .orElse(condition);
     }
 }

@@ -1,10 +1,11 @@
 package org.pgraft.database.cutover;
 
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.pgraft.database.cutover.work.Result;
-import org.pgraft.database.health.Condition;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.upgrade.DebianStart;
 
 /** What {@link CutoverService} needs from the machine. One thread calls the methods. */
 public interface CutoverWork {
@@ -20,12 +21,6 @@ public interface CutoverWork {
     /** Looks for base backups if it is time. Called in each round. */
     void watchBackups(ServerReport own, FailoverState state, long nowNanos);
 
-    /** Finds out how the operating system starts the server. Called only if there has been a cutover. */
-    void inspectInstallation();
-
-    /** Adds a warning if the operating system knows the server by an outdated name. */
-    Condition explain(Condition condition, boolean standbyKept);
-
-    /** Whether the name of the server on Debian has an outdated release. */
-    boolean isMisnamed();
+    /** Empty unless Debian knows the server by an outdated release. Called only if there has been a cutover. */
+    Optional<DebianStart> misnamed();
 }

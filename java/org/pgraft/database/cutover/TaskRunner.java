@@ -14,7 +14,6 @@ import org.pgraft.database.cutover.work.Result;
 import org.pgraft.database.cutover.work.TableSample;
 import org.pgraft.database.datadir.ServerFiles;
 import org.pgraft.database.datadir.SpaceWatch;
-import org.pgraft.database.health.Condition;
 import org.pgraft.database.restore.BackupWatch;
 import org.pgraft.database.restore.Restore;
 import org.pgraft.database.rules.CutoverFinding;
@@ -48,9 +47,6 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
     private final Upgrade upgrade;
 
     private Future<?> running = CompletableFuture.completedFuture(null);
-
-    /** Empty until there has been a cutover, and on other systems. */
-    private Optional<DebianStart> debian = Optional.empty();
 
     /** @param memberRole the role with which the members log in; empty if the settings name it */
     public TaskRunner(Supplier<Settings> settings, CatalogSource catalogs, Supplier<String> memberRole)
@@ -155,19 +151,8 @@ public final class TaskRunner implements CutoverWork, AutoCloseable {
     }
 
     @Override
-    public void inspectInstallation() {
-        debian = DebianStart.of(settings.get());
-    }
-
-    @Override
-    public boolean isMisnamed() {
-        return debian.filter(start -> start.isMisnamed(release)).isPresent();
-    }
-
-    @Override
-    public Condition explain(Condition condition, boolean standbyKept) {
-        return debian.map(start -> start.explain(condition, release, standbyKept))
-                .orElse(condition);
+    public Optional<DebianStart> misnamed() {
+        return DebianStart.of(settings.get()).filter(start -> start.isMisnamed(release));
     }
 
     @Override

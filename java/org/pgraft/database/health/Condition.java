@@ -14,6 +14,11 @@ public record Condition(ServerState state, Obstacle obstacle) {
         return obstacle.hint().isEmpty();
     }
 
+    /** Returns the same state with a further obstacle. */
+    public Condition and(Obstacle other) {
+        return new Condition(state, obstacle.and(other));
+    }
+
     /** Returns the condition of a server with this name. */
     public Condition of(String server) {
         return new Condition(state, obstacle.of(server));

@@ -9,7 +9,6 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.pgraft.database.config.ServerValues;
 import org.pgraft.database.cutover.work.Refusal;
-import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.DurableFile;
@@ -68,21 +67,13 @@ public record DebianStart(DebianCluster cluster) {
         }
     }
 
-    /** Adds a warning to the condition of a server whose name has another release. */
-    public Condition explain(Condition condition, int running, boolean standbyKept) {
-        final Obstacle other = condition.obstacle();
-        return !isMisnamed(running) || !condition.state().works()
-                ? condition
-                : new Condition(
-                        condition.state(),
-                        new Obstacle(
-                                (other.isNone() ? "" : other.cause() + "; ") + "Debian still calls this server "
-                                        + cluster,
-                                (other.hint() + (standbyKept ? " After pgraft upgrade --finish, run" : " Run")
-                                                + " pgraft upgrade " + running
-                                                + " as root on {server}. Until then, keep PostgreSQL "
-                                                + cluster.release() + " and its directories.")
-                                        .strip()));
+    /** The warning about a server that {@link #isMisnamed}. */
+    public Obstacle warning(int running, boolean standbyKept) {
+        return new Obstacle(
+                "Debian still calls this server " + cluster,
+                (standbyKept ? "After pgraft upgrade --finish, run" : "Run") + " pgraft upgrade " + running
+                        + " as root on {server}. Until then, keep PostgreSQL " + cluster.release()
+                        + " and its directories.");
     }
 
     /** Whether the name of the server contains another release than the one that runs. */

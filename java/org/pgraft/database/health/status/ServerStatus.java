@@ -96,27 +96,14 @@ public record ServerStatus(
                 + column("restart", restart.word(node))
                 + column("last_restart", restart.resultWord(node))
                 + column("pause", pause(state.orders()));
-        if (server == null) {
+        if (server == null || server.member().isWitness()) {
             final Obstacle silence = silent(failures.apply(node), node == state.primary() && noPrimary.isNone());
             return new ServerStatus(
                     node,
                     name,
-                    "",
-                    Role.UNKNOWN,
-                    new Condition(ServerState.UNREACHABLE, silence.of(name)),
-                    UNKNOWN,
-                    columns,
-                    UNKNOWN,
-                    Optional.of(counts),
-                    UNKNOWN);
-        }
-        if (server.member().isWitness()) {
-            return new ServerStatus(
-                    node,
-                    name,
-                    server.member().address(),
-                    Role.WITNESS,
-                    server.condition().of(name),
+                    server == null ? "" : server.member().address(),
+                    server == null ? Role.UNKNOWN : Role.WITNESS,
+                    (server == null ? new Condition(ServerState.UNREACHABLE, silence) : server.condition()).of(name),
                     UNKNOWN,
                     columns,
                     UNKNOWN,
@@ -139,7 +126,7 @@ public record ServerStatus(
                 leads ? Role.PRIMARY : Role.STANDBY,
                 condition,
                 UNKNOWN,
-                columns + (lacks.isEmpty() ? "" : "lacks=" + String.join(", ", lacks) + "\n"),
+                columns + column("lacks", String.join(", ", lacks)),
                 primary == null || !state.contains(server)
                         ? UNKNOWN
                         : Math.max(0, primary.end().position() - server.end().position()),
@@ -170,7 +157,7 @@ public record ServerStatus(
         final Condition reported = server.condition();
         final Obstacle found = reported.obstacle();
         return switch (reported.state()) {
-            case RUNNING -> orders.paused() ? new Condition(ServerState.RUNNING, paused(orders, found)) : reported;
+            case RUNNING -> orders.paused() ? reported.and(paused(orders)) : reported;
             case PROMOTING -> {
                 final Promotion last = state.promotions().get(state.promotions().size() - 1);
                 final String hint = "It was elected at "
@@ -215,12 +202,10 @@ public record ServerStatus(
         return orders.mode() == Orders.Mode.DISABLED ? "disabled" : orders.paused() ? "paused" : "";
     }
 
-    private static Obstacle paused(Orders orders, Obstacle found) {
-        final String pause = "failover is " + pause(orders);
+    private static Obstacle paused(Orders orders) {
         return new Obstacle(
-                found.isNone() ? pause : found.cause() + "; " + pause,
-                (found.hint() + " No other server takes over. To change that, run SELECT pgraft_failover_resume().")
-                        .strip());
+                "failover is " + pause(orders),
+                "No other server takes over. To change that, run SELECT pgraft_failover_resume().");
     }
 
     /**
@@ -231,42 +216,21 @@ public record ServerStatus(
         final boolean restarts =
                 condition.state() == ServerState.UNREACHABLE && known.before().endsWithRestart();
         final Condition shown = restarts ? new Condition(condition.state(), restarting(known.before())) : condition;
-        return new ServerStatus(
-                node, name, address, role, shown, known.sinceMillis(), columns, lagBytes, synchronous, priority);
+        return with(shown, known.sinceMillis(), columns);
     }
 
     /** Returns the same server with one more column. An empty value is null. */
     public ServerStatus withColumn(String column, String value) {
-        return new ServerStatus(
-                node,
-                name,
-                address,
-                role,
-                condition,
-                sinceMillis,
-                columns + column(column, value),
-                lagBytes,
-                synchronous,
-                priority);
+        return with(condition, sinceMillis, columns + column(column, value));
     }
 
     /** Returns the same server with a further detail. */
     public ServerStatus withWarning(Obstacle warning) {
-        final Obstacle found = condition.obstacle();
-        final Obstacle both = found.isNone()
-                ? warning
-                : new Obstacle(found.cause() + "; " + warning.cause(), found.hint() + " " + warning.hint());
-        return new ServerStatus(
-                node,
-                name,
-                address,
-                role,
-                new Condition(condition.state(), both),
-                sinceMillis,
-                columns,
-                lagBytes,
-                synchronous,
-                priority);
+        return with(condition.and(warning), sinceMillis, columns);
+    }
+
+    private ServerStatus with(Condition shown, long since, String lines) {
+        return new ServerStatus(node, name, address, role, shown, since, lines, lagBytes, synchronous, priority);
     }
 
     private Obstacle restarting(ServerState before) {

@@ -28,6 +28,7 @@ import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.ReplacedFiles;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Role;
+import org.pgraft.database.upgrade.DebianStart;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** A machine of a {@link FailoverSimulation}: its server, its engine, and the work on its files. */
@@ -204,16 +205,8 @@ final class SimulatedMachine implements Rebuild, CutoverWork, ServerConfig {
     public void watchBackups(ServerReport own, FailoverState state, long nowNanos) {}
 
     @Override
-    public void inspectInstallation() {}
-
-    @Override
-    public boolean isMisnamed() {
-        return false;
-    }
-
-    @Override
-    public Condition explain(Condition condition, boolean standbyKept) {
-        return condition;
+    public Optional<DebianStart> misnamed() {
+        return Optional.empty();
     }
 
     /* ---------- The cluster has no configuration. ---------- */
