@@ -2,10 +2,12 @@ package org.pgraft.database.config;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.Program;
 import org.pgraft.shared.postgres.Preloads;
 
 /** The values of all settings of this PostgreSQL server, by their names in lower case. Stateless. */
@@ -24,7 +26,8 @@ public final class ServerValues {
      */
     public static Map<String, String> withRelease(Settings settings, Path postgres, Path data)
             throws ConfigException, IOException, InterruptedException {
-        return values(TrialStart.run(settings, postgres, data));
+        return values(TrialStart.execute(Program.of(settings.trialCommand())
+                .arguments(List.of("--trial-program=" + postgres, "--trial-data=" + data))));
     }
 
     private static Map<String, String> values(Map<String, ServerSetting> settings) {

@@ -50,30 +50,15 @@ record TrialStart(Settings settings, ManagedFiles files) {
                         trial.arguments(List.of("-c", name + "=" + draft(file)));
                     }
                 });
-        final Path result = Files.createTempFile("trial", "");
         try {
             for (Map.Entry<Path, List<String>> file : drafts.entrySet()) {
                 Files.write(draft(file.getKey()), file.getValue(), StandardCharsets.ISO_8859_1);
             }
-            return execute(trial, result);
+            return execute(trial);
         } finally {
-            Files.deleteIfExists(result);
             for (Path file : drafts.keySet()) {
                 Files.deleteIfExists(draft(file));
             }
-        }
-    }
-
-    /** See {@link ServerValues#withRelease}. */
-    static Map<String, ServerSetting> run(Settings settings, Path postgres, Path data)
-            throws ConfigException, IOException, InterruptedException {
-        final Program trial = Program.of(settings.trialCommand());
-        trial.arguments(List.of("--trial-program=" + postgres, "--trial-data=" + data));
-        final Path result = Files.createTempFile("trial", "");
-        try {
-            return execute(trial, result);
-        } finally {
-            Files.deleteIfExists(result);
         }
     }
 
@@ -82,14 +67,20 @@ record TrialStart(Settings settings, ManagedFiles files) {
         return (file.equals(files.main()) ? files.cluster() : file).resolveSibling(DRAFT + file.getFileName());
     }
 
-    private static Map<String, ServerSetting> execute(Program trial, Path result)
-            throws ConfigException, IOException, InterruptedException {
-        final Optional<String> error = error(trial.with("PGRAFT_TRIAL_RESULT", result.toString()));
-        if (error.isPresent()) {
-            throw new ConfigException(error.get(), "");
+    /** Runs a prepared trial. Its result and its exceptions are those of {@link #run}. */
+    static Map<String, ServerSetting> execute(Program trial) throws ConfigException, IOException, InterruptedException {
+        final Path result = Files.createTempFile("trial", "");
+        final Map<String, ServerSetting> found;
+        try {
+            final Optional<String> error = error(trial.with("PGRAFT_TRIAL_RESULT", result.toString()));
+            if (error.isPresent()) {
+                throw new ConfigException(error.get(), "");
+            }
+            found = ServerSetting.parse(
+                    Settings.fields(new String(Files.readAllBytes(result), StandardCharsets.UTF_8)));
+        } finally {
+            Files.deleteIfExists(result);
         }
-        final Map<String, ServerSetting> found =
-                ServerSetting.parse(Settings.fields(new String(Files.readAllBytes(result), StandardCharsets.UTF_8)));
         if (found.isEmpty()) {
             throw new ConfigException("pgraft would be missing in shared_preload_libraries", "");
         }

@@ -293,10 +293,7 @@ public final class LostMajority {
     }
 
     private static ByteBuffer result(ByteBuffer response) throws PgraftException {
-        if (!Responses.isOk(response)) {
-            throw new PgraftException(Responses.failure(response));
-        }
-        return Responses.body(response);
+        return Responses.body(Responses.require(response));
     }
 
     /* ---------- on each survivor ---------- */
