@@ -29,8 +29,6 @@ final class DatabaseCheckPage {
     private final DatabaseChecks checks;
     private List<Missing> described = List.of();
     private volatile Obstacle missing = Obstacle.NONE;
-    private volatile Preloads ownPreloads = Preloads.NONE;
-    private volatile Preloads primaryPreloads = Preloads.NONE;
 
     /** @param failover the offset of {@code PgraftFailover} */
     DatabaseCheckPage(SharedMemory memory, int failover) {
@@ -41,7 +39,7 @@ final class DatabaseCheckPage {
     }
 
     /** See {@link DatabaseChecks#tick}. Returns whether the result has changed. */
-    boolean tick(boolean regular, long nowNanos) {
+    boolean tick(boolean regular, Preloads primaryPreloads, long nowNanos) {
         final String unchecked = checks.unchecked();
         checks.expect(primaryPreloads);
         final long requests = memory.read(page + PgraftDatabaseCheck.REQUESTS);
@@ -65,16 +63,8 @@ final class DatabaseCheckPage {
                 shown.stream().map(each -> each.hint("{server}")).distinct().collect(Collectors.joining(" ")));
     }
 
-    void ownPreloads(Preloads libraries) {
-        ownPreloads = libraries;
-    }
-
-    void primaryPreloads(Preloads libraries) {
-        primaryPreloads = libraries;
-    }
-
     Lacks lacks() {
-        return checks.lacks().with(ownPreloads);
+        return checks.lacks();
     }
 
     /** The warning about what this server lacks. */

@@ -87,6 +87,8 @@ public final class FailoverPage implements PostgresServer {
     private final DatabaseCheckPage databases;
     private final OwnQueries queries;
     private volatile boolean comparesRequirements;
+    private volatile Preloads ownPreloads = Preloads.NONE;
+    private volatile Preloads primaryPreloads = Preloads.NONE;
     private CommitQuorum quorum;
     private String standbyNames = "";
     private String upstream = "";
@@ -166,7 +168,7 @@ public final class FailoverPage implements PostgresServer {
                                 read(PgraftFailover.RECEIVING) != 0, read(PgraftFailover.ENDED_EPOCH))
                         : ServerReport.Upstream.NONE,
                 (role == Role.PRIMARY ? serving(end.epoch()) : ServerReport.Serving.NONE)
-                        .with(databases.lacks().with(logicalSlots())),
+                        .with(databases.lacks().with(ownPreloads).with(logicalSlots())),
                 Activity.STARTING.condition(),
                 new ServerReport.Flushed(read(PgraftFailover.FLUSHED_WAL), false),
                 memory.readText(page + PgraftFailover.STATUS_COLUMNS, PgraftFailover.STATUS_COLUMNS_LENGTH));
@@ -351,13 +353,13 @@ public final class FailoverPage implements PostgresServer {
         comparesRequirements = seen.hasLackingServer();
         // In an election, the libraries of the last primary count.
         if (seen.servers().containsKey(primary)) {
-            databases.primaryPreloads(seen.servers().get(primary).lacks().preloads());
+            primaryPreloads = seen.servers().get(primary).lacks().preloads();
         }
     }
 
     /** Sets the libraries that the others must preload while this server is the primary. */
     public void preloads(Preloads libraries) {
-        databases.ownPreloads(libraries);
+        ownPreloads = libraries;
     }
 
     @Override
@@ -465,7 +467,7 @@ public final class FailoverPage implements PostgresServer {
             }
         }
         final boolean regular = role() == Role.PRIMARY ? comparesRequirements : read(PgraftFailover.RECEIVING) != 0;
-        if (databases.tick(regular, nowNanos) || found != progress) {
+        if (databases.tick(regular, primaryPreloads, nowNanos) || found != progress) {
             progress = found;
             progressed.run();
         }
@@ -481,17 +483,11 @@ public final class FailoverPage implements PostgresServer {
         }
         upstream = primary;
         write(PgraftFailover.PROMISED, promised);
-        changeTexts(() -> memory.writeText(page + PgraftFailover.UPSTREAM, PgraftFailover.UPSTREAM_LENGTH, primary));
+        memory.change(
+                page + PgraftFailover.TEXT_SEQUENCE,
+                () -> memory.writeText(page + PgraftFailover.UPSTREAM, PgraftFailover.UPSTREAM_LENGTH, primary));
         write(PgraftFailover.ACTION, word);
         wakeWorker.run();
-    }
-
-    /** Readers ignore the texts while the sequence is odd, and repeat if it has changed. */
-    private void changeTexts(Runnable change) {
-        final long sequence = read(PgraftFailover.TEXT_SEQUENCE) | 1;
-        write(PgraftFailover.TEXT_SEQUENCE, sequence);
-        change.run();
-        write(PgraftFailover.TEXT_SEQUENCE, sequence + 1);
     }
 
     @Override
@@ -499,7 +495,7 @@ public final class FailoverPage implements PostgresServer {
         if (changed.equals(peers)) {
             return;
         }
-        changeTexts(() -> {
+        memory.change(page + PgraftFailover.TEXT_SEQUENCE, () -> {
             memory.writeText(page + PgraftFailover.SLOT, PgraftFailover.SLOT_LENGTH, ownSlot);
             int at = page + PgraftFailover.PEERS;
             for (Peer peer : changed) {
@@ -527,12 +523,11 @@ public final class FailoverPage implements PostgresServer {
                                 .map(node -> node + ":removed"))
                 .collect(Collectors.joining(" "));
         final int at = PgraftFailover.MEMBERSHIP;
-        final long sequence = read(at + PgraftMembership.SEQUENCE) | 1;
-        write(at + PgraftMembership.SEQUENCE, sequence);
-        write(at + PgraftMembership.GENERATION, changed.generation());
-        write(at + PgraftMembership.NODE_ID, changed.node());
-        memory.writeText(page + at + PgraftMembership.MEMBERS, PgraftMembership.MEMBERS_LENGTH, members);
-        write(at + PgraftMembership.SEQUENCE, sequence + 1);
+        memory.change(page + at + PgraftMembership.SEQUENCE, () -> {
+            write(at + PgraftMembership.GENERATION, changed.generation());
+            write(at + PgraftMembership.NODE_ID, changed.node());
+            memory.writeText(page + at + PgraftMembership.MEMBERS, PgraftMembership.MEMBERS_LENGTH, members);
+        });
         membership = changed;
     }
 
@@ -585,7 +580,7 @@ public final class FailoverPage implements PostgresServer {
             return;
         }
         // The generation changes first, so a process that is copying the text ignores it.
-        changeTexts(() -> {
+        memory.change(page + PgraftFailover.TEXT_SEQUENCE, () -> {
             write(PgraftFailover.QUORUM_GENERATION, read(PgraftFailover.QUORUM_GENERATION) + 1);
             memory.writeText(page + PgraftFailover.QUORUM, PgraftFailover.QUORUM_LENGTH, names);
         });

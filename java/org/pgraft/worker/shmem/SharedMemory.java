@@ -38,6 +38,14 @@ public final class SharedMemory {
         return read(offset) == value;
     }
 
+    /** Writes under a sequence lock. Readers ignore the data while the number is odd, and repeat if it has changed. */
+    void change(int sequenceOffset, Runnable writing) {
+        final long sequence = read(sequenceOffset) | 1;
+        writeAndFence(sequenceOffset, sequence);
+        writing.run();
+        writeAndFence(sequenceOffset, sequence + 1);
+    }
+
     /** Writes a number with release semantics. */
     void write(int offset, long value) {
         LONGS.setRelease(memory, offset, value);

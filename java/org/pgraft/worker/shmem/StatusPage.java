@@ -35,7 +35,7 @@ public final class StatusPage {
 
     /** Writes the worker's state and a message. */
     public void state(PgraftWorkerState state, String message) {
-        change(() -> {
+        memory.change(page + PgraftStatus.SEQUENCE, () -> {
             memory.writeText(page + PgraftStatus.MESSAGE, PgraftStatus.MESSAGE_LENGTH, message);
             memory.write(page + PgraftStatus.WORKER_STATE, state.ordinal());
         });
@@ -43,7 +43,7 @@ public final class StatusPage {
 
     /** Writes the state of the metrics page and a message. */
     public void metrics(PgraftMetricsState state, String message) {
-        change(() -> {
+        memory.change(page + PgraftStatus.SEQUENCE, () -> {
             memory.writeText(page + PgraftStatus.METRICS_MESSAGE, PgraftStatus.METRICS_MESSAGE_LENGTH, message);
             memory.write(page + PgraftStatus.METRICS_STATE, state.ordinal());
         });
@@ -51,7 +51,7 @@ public final class StatusPage {
 
     /** Writes the status of the engine and of the members. */
     public void engine(EngineStatus status) {
-        change(() -> {
+        memory.change(page + PgraftStatus.SEQUENCE, () -> {
             writeEngine(status);
             writeMembers(
                     status.members(), status.membersAsOfNanos(), status.store().memberVersions());
@@ -77,13 +77,6 @@ public final class StatusPage {
     public boolean acceptsConnections(long now) {
         final long seen = memory.read(page + PgraftStatus.ACCEPTING_NS);
         return seen != 0 && now - seen < ACCEPTING_NANOS;
-    }
-
-    private void change(Runnable writing) {
-        final long sequence = memory.read(page + PgraftStatus.SEQUENCE);
-        memory.writeAndFence(page + PgraftStatus.SEQUENCE, sequence + 1);
-        writing.run();
-        memory.writeAndFence(page + PgraftStatus.SEQUENCE, sequence + 2);
     }
 
     private void writeEngine(EngineStatus status) {
