@@ -34,7 +34,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the failover of the PostgreSQL primary on this node. {@link #round(Observation)} has the phases of a round. The
+ * Runs the failover of the PostgreSQL primary on this node. {@link #phases} has the phases of a round. The
  * other methods answer questions of the engine.
  *
  * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
@@ -152,19 +152,20 @@ public final class FailoverService {
         try {
             final long now = clock.nanos();
             leads = lease.isHeld();
-            final Optional<Observation> seen = observer.observe(now);
-            if (seen.isPresent()) {
-                round(seen.get());
-                return pace(seen.get(), now);
-            }
-            reporting.reportWithoutServer();
+            return phases(now);
         } catch (PgraftException | RuntimeException e) {
             LOG.error("could not run a round of failover", e);
+            return Pace.FAST;
         }
-        return Pace.FAST;
     }
 
-    private void round(Observation seen) {
+    private Pace phases(long now) throws PgraftException {
+        final Optional<Observation> observed = observer.observe(now);
+        if (observed.isEmpty()) {
+            reporting.reportWithoutServer();
+            return Pace.FAST;
+        }
+        final Observation seen = observed.get();
         leading.remember(seen);
         background.round(seen, planner.desired());
 
@@ -175,6 +176,7 @@ public final class FailoverService {
 
         // Last, because the primary lease does not depend on it.
         explainer.explain(described, seen.view());
+        return pace(seen, now);
     }
 
     private Pace pace(Observation seen, long now) {
