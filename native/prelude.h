@@ -21,6 +21,9 @@
 #include "varatt.h"
 #endif
 
+/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
+#undef ENABLE_GSS
+
 /* PostgreSQL 18 changed pg_noreturn. */
 #define PGRAFT_NORETURN __attribute__((noreturn))
 

@@ -25,9 +25,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include <fcntl.h>
 #include <netdb.h>
 #include <sys/socket.h>

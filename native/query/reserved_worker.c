@@ -46,11 +46,7 @@ update_limit(XactEvent event, void *argument)
 void
 pgraft_reserved_worker_install(void)
 {
-#if PG_VERSION_NUM >= 190000
-	struct config_int *setting = &pgraft_setting("max_parallel_workers")->_int;
-#else
-	struct config_int *setting = (struct config_int *) pgraft_setting("max_parallel_workers");
-#endif
+	struct config_int *setting = PGRAFT_SETTING(int, "max_parallel_workers");
 
 	wanted = max_parallel_workers;
 	setting->variable = &wanted;

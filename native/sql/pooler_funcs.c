@@ -6,9 +6,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include "access/xact.h"
 #include "access/xlog.h"
 #include "access/xlogrecovery.h"

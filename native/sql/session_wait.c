@@ -20,6 +20,7 @@
 #include "prelude.h"
 
 #include "access/xact.h"
+#include "libpq/libpq.h"
 #include "nodes/execnodes.h"
 #include "tcop/pquery.h"
 #include "utils/portal.h"
@@ -31,9 +32,6 @@
 
 /* How often a waiting session checks its client connection and its condition. */
 #define CHECK_INTERVAL_MS 1000
-
-/* libpq/libpq.h declares it, but requires the GSSAPI headers. */
-extern bool pq_check_connection(void);
 
 /* Returns the statement whose snapshot can be released, or NULL. */
 static QueryDesc *

@@ -17,9 +17,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include "libpq/libpq-be.h"
 #include "replication/walreceiver.h"
 

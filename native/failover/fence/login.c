@@ -13,9 +13,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include "access/htup_details.h"
 #include "catalog/pg_authid.h"
 #include "commands/user.h"

@@ -14,9 +14,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include <signal.h>
 #include <sys/socket.h>
 #include <unistd.h>

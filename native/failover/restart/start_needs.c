@@ -13,9 +13,6 @@
  */
 #include "prelude.h"
 
-/* The headers of GSSAPI may be missing. */
-#undef ENABLE_GSS
-
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/stat.h>

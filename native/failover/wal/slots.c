@@ -16,9 +16,6 @@
  */
 #include "prelude.h"
 
-/* The layout of Port does not depend on GSSAPI, whose headers may be missing. */
-#undef ENABLE_GSS
-
 #include <signal.h>
 
 #include "access/xlog.h"
