@@ -27,7 +27,7 @@ get(FunctionCallInfo fcinfo, PgraftKind kind)
 	PgraftBytes value;
 
 	if (PG_ARGISNULL(0) ||
-		!pgraft_read_value(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), &value))
+		!pgraft_read_key(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), 0, NULL, &value))
 		PG_RETURN_NULL();
 	return pgraft_datum(value, kind, "value");
 }
@@ -40,7 +40,7 @@ exists(FunctionCallInfo fcinfo, PgraftKind kind)
 	if (PG_ARGISNULL(0))
 		PG_RETURN_NULL();
 	PG_RETURN_BOOL(
-		pgraft_read_value(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), NULL));
+		pgraft_read_key(pgraft_consistency_argument(fcinfo, 1), pgraft_key_argument(fcinfo, 0, kind), 0, NULL, NULL));
 }
 
 PGRAFT_TEXT_AND_BYTEA(pgraft_kv_exists, exists);
@@ -102,8 +102,8 @@ get_entry(FunctionCallInfo fcinfo, PgraftKind kind)
 	if (PG_ARGISNULL(0) || PG_ARGISNULL(1))
 		return (Datum) 0;
 	key = pgraft_key_argument(fcinfo, 0, kind);
-	if (pgraft_read_entry(pgraft_consistency_argument(fcinfo, 2), key, revision_argument(fcinfo, 1, "at_revision"),
-						  &entry, &value))
+	if (pgraft_read_key(pgraft_consistency_argument(fcinfo, 2), key, revision_argument(fcinfo, 1, "at_revision"),
+						&entry, &value))
 	{
 		RowTarget target = row_target(fcinfo, kind, false);
 

@@ -120,16 +120,18 @@ fetch_value(PgraftAccess *access, PgraftBytes key, PgraftBytes *value)
 }
 
 /*
- * Reads a value into the current memory context. "value" may be NULL. Returns
- * false if the key does not exist.
+ * Reads a key into the current memory context. Returns false if it did not exist.
+ * "value" may be NULL. So may "entry", for the current revision only.
  */
 bool
-pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value)
+pgraft_read_key(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision, PgraftStoreEntry *entry,
+				PgraftBytes *value)
 {
 	PgraftStoreGet get = {.key = key};
 	PgraftAccess access;
 	int result;
 
+	Assert(entry != NULL || at_revision == 0);
 	begin_reading(&access, consistency, key, false);
 	if (value != NULL)
 	{
@@ -138,49 +140,11 @@ pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftByte
 	}
 	for (;;)
 	{
-		if (consistency == PGRAFT_READ_LOCAL)
-		{
-			result = pgraft_access_run(&access, pgraft_store_get, &get);
-			if (result == PGRAFT_STORE_UNAVAILABLE)
-				pgraft_store_error(result, 0);
-		}
+		get.at_revision = at_revision;
+		if (entry != NULL || consistency == PGRAFT_READ_LOCAL)
+			result = run_consistently(consistency, &access, pgraft_store_get, &get, &get.at_revision);
 		else if (!run_under_lease(&access, pgraft_store_get, &get, &result))
 			return fetch_value(&access, key, value);
-
-		if (result != PGRAFT_STORE_TOO_SMALL)
-			break;
-		get.capacity = get.needed;
-		get.buffer = repalloc(get.buffer, get.capacity);
-	}
-	pgraft_count_read();
-	if (result == PGRAFT_STORE_ABSENT)
-		return false;
-	if (result != MDB_SUCCESS)
-		pgraft_store_error(result, 0);
-	if (value != NULL)
-	{
-		value->data = get.buffer;
-		value->len = get.entry.value_len;
-	}
-	return true;
-}
-
-/* Reads a key with its revisions and times. Returns false if it did not exist. */
-bool
-pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision, PgraftStoreEntry *entry,
-				  PgraftBytes *value)
-{
-	PgraftStoreGet get = {.key = key, .at_revision = at_revision};
-	PgraftAccess access;
-	int result;
-
-	begin_reading(&access, consistency, key, false);
-	get.capacity = VALUE_BYTES;
-	get.buffer = palloc(get.capacity);
-	for (;;)
-	{
-		get.at_revision = at_revision;
-		result = run_consistently(consistency, &access, pgraft_store_get, &get, &get.at_revision);
 		if (result != PGRAFT_STORE_TOO_SMALL)
 			break;
 		get.capacity = get.needed;
@@ -191,9 +155,13 @@ pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_r
 		return false;
 	if (result != MDB_SUCCESS)
 		pgraft_store_error(result, get.at_revision);
-	*entry = get.entry;
-	value->data = get.buffer;
-	value->len = get.entry.value_len;
+	if (entry != NULL)
+		*entry = get.entry;
+	if (value != NULL)
+	{
+		value->data = get.buffer;
+		value->len = get.entry.value_len;
+	}
 	return true;
 }
 

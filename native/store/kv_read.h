@@ -18,9 +18,8 @@ typedef struct PgraftRange
 	bool with_values;
 } PgraftRange;
 
-extern bool pgraft_read_value(PgraftReadConsistency consistency, PgraftBytes key, PgraftBytes *value);
-extern bool pgraft_read_entry(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision,
-							  PgraftStoreEntry *entry, PgraftBytes *value);
+extern bool pgraft_read_key(PgraftReadConsistency consistency, PgraftBytes key, int64 at_revision,
+							PgraftStoreEntry *entry, PgraftBytes *value);
 extern void pgraft_read_range(PgraftReadConsistency consistency, const PgraftRange *range, PgraftRowSink sink,
 							  void *argument);
 extern int64 pgraft_read_revision(PgraftReadConsistency consistency);
