@@ -20,6 +20,7 @@
 
 #include "storage/fd.h"
 
+#include "failover/files.h"
 #include "guc.h"
 #include "worker/process_limits.h"
 
@@ -47,26 +48,11 @@ soft_limit(int resource)
 	return (int64) limit.rlim_cur;
 }
 
-/* Returns the first number in a file, or -1. */
-static int64
-read_number(const char *path)
-{
-	FILE *file = AllocateFile(path, "r");
-	long long number = -1;
-
-	if (file == NULL)
-		return -1;
-	if (fscanf(file, "%lld", &number) != 1)
-		number = -1;
-	FreeFile(file);
-	return number;
-}
-
 static const char *
 check_address_space(void)
 {
 	int64 limit = soft_limit(RLIMIT_AS);
-	int64 used = read_number("/proc/self/statm") * sysconf(_SC_PAGESIZE) / MB;
+	int64 used = pgraft_file_number("/proc/self/statm", -1) * sysconf(_SC_PAGESIZE) / MB;
 	int64 needed = used + FIXED_MB + pgraft_jvm_heap + (int64) pgraft_max_store_size * MAP_PER_STORE;
 
 	if (limit < 0 || limit / MB >= needed)
@@ -163,8 +149,8 @@ check_threads(void)
 		return NULL;
 	if (group != NULL)
 	{
-		int64 maximum = read_number(psprintf("%s/pids.max", group));
-		int64 current = read_number(psprintf("%s/pids.current", group));
+		int64 maximum = pgraft_file_number(psprintf("%s/pids.max", group), -1);
+		int64 current = pgraft_file_number(psprintf("%s/pids.current", group), -1);
 
 		if (maximum >= 0 && current + THREADS_NEEDED > maximum)
 		{

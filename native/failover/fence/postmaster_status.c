@@ -16,12 +16,10 @@
  */
 #include "prelude.h"
 
-#include <fcntl.h>
-#include <unistd.h>
-
 #include "utils/pidfile.h"
 
 #include "failover/fence/postmaster_status.h"
+#include "failover/files.h"
 
 /* All server processes run in the data directory. */
 #define LOCK_FILE	   "postmaster.pid"
@@ -33,13 +31,8 @@ pgraft_server_accepts_connections(void)
 {
 	char text[LOCK_FILE_SIZE];
 	char *line = text;
-	ssize_t length;
-	int file = open(LOCK_FILE, O_RDONLY | O_CLOEXEC);
+	ssize_t length = pgraft_file_read(LOCK_FILE, text, sizeof(text) - 1);
 
-	if (file < 0)
-		return false;
-	length = read(file, text, sizeof(text) - 1);
-	close(file);
 	if (length < 0)
 		return false;
 	text[length] = '\0';

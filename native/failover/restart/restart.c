@@ -32,6 +32,7 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
+#include "failover/files.h"
 #include "failover/restart/fallback.h"
 #include "failover/restart/offline.h"
 #include "failover/fence/poolers.h"
@@ -300,12 +301,8 @@ pgraft_restart_arguments(char **arguments)
 static const char *
 program(void)
 {
-	FILE *file = fopen("PG_VERSION", "r");
-	int release;
-	bool other = file != NULL && fscanf(file, "%d", &release) == 1 && release != PG_MAJORVERSION_NUM;
+	bool other = pgraft_file_number("PG_VERSION", PG_MAJORVERSION_NUM) != PG_MAJORVERSION_NUM;
 
-	if (file != NULL)
-		(void) fclose(file);
 	return other ? psprintf("%s/postgres", pgraft_data_directory()) : my_exec_path;
 }
 
@@ -390,11 +387,7 @@ at_exit(int code, Datum argument)
 static void
 read_command_line(void)
 {
-	int file = open("/proc/self/cmdline", O_RDONLY);
-
-	command_line_length = file < 0 ? -1 : read(file, command_line, sizeof(command_line));
-	if (file >= 0)
-		(void) close(file);
+	command_line_length = pgraft_file_read("/proc/self/cmdline", command_line, sizeof(command_line));
 	if (command_line_length <= 0 || command_line_length == sizeof(command_line))
 		ereport(ERROR, (errmsg("could not read the command line of the server")));
 }

@@ -26,6 +26,7 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
+#include "failover/files.h"
 #include "failover/settings/config_files.h"
 #include "failover/settings/setting_list.h"
 #include "failover/restart/start_check.h"
@@ -75,21 +76,6 @@ check_memory(void)
 					megabytes);
 }
 
-/* Returns a number of pages that the kernel provides, 0 if it is unknown. */
-static int
-read_pages(const char *path)
-{
-	int pages = 0;
-	FILE *file = AllocateFile(path, "r");
-
-	if (file == NULL)
-		return 0;
-	if (fscanf(file, "%d", &pages) != 1)
-		pages = 0;
-	FreeFile(file);
-	return pages;
-}
-
 /*
  * With huge_pages = on, the server does not start without them.  The pages that it uses
  * now are free then, so only their total number counts.
@@ -102,7 +88,8 @@ check_huge_pages(void)
 
 	if (!is_on("huge_pages") || atoi(value_of("huge_page_size")) != 0)
 		return NULL;
-	pages = read_pages("/proc/sys/vm/nr_hugepages") + read_pages("/proc/sys/vm/nr_overcommit_hugepages");
+	pages = (int) (pgraft_file_number("/proc/sys/vm/nr_hugepages", 0) +
+				   pgraft_file_number("/proc/sys/vm/nr_overcommit_hugepages", 0));
 	return pages >= needed ? NULL :
 							 psprintf("huge_pages = on needs %d huge pages, but this machine has %d", needed, pages);
 }

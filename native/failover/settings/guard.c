@@ -34,6 +34,7 @@
 #include "utils/guc_tables.h"
 #include "utils/varlena.h"
 
+#include "failover/files.h"
 #include "failover/settings/guard.h"
 #include "failover/settings/settings.h"
 #include "failover/settings/work_directory.h"
@@ -67,14 +68,9 @@ static bool
 is_guard(const char *path)
 {
 	char found[sizeof(FIRST_LINE) - 1];
-	int file = BasicOpenFile(path, O_RDONLY);
-	ssize_t length;
 
-	if (file < 0)
-		return false;
-	length = read(file, found, sizeof(found));
-	(void) close(file);
-	return length == sizeof(found) && memcmp(found, FIRST_LINE, sizeof(found)) == 0;
+	return pgraft_file_read(path, found, sizeof(found)) == sizeof(found) &&
+		   memcmp(found, FIRST_LINE, sizeof(found)) == 0;
 }
 
 /* Moves the suspended guard to its place, durably.  This also works while the disk is full. */

@@ -30,6 +30,7 @@
 #include "storage/fd.h"
 
 #include "failover/background/checkpoint.h"
+#include "failover/files.h"
 #include "failover/settings/config_files.h"
 #include "failover/settings/limits.h"
 #include "failover/settings/overrides.h"
@@ -101,15 +102,11 @@ raise_to(int limit, int value, const char *reason, const char *hint)
 static bool
 take_needed(int *needed)
 {
-	int file = IsPostmasterEnvironment ? BasicOpenFile(NEEDED_FILE, O_RDONLY | PG_BINARY) : -1;
-	bool complete;
+	ssize_t length = IsPostmasterEnvironment ? pgraft_file_read(NEEDED_FILE, needed, LIMITS * sizeof(int)) : -1;
 
-	if (file < 0)
-		return false;
-	complete = read(file, needed, LIMITS * sizeof(int)) == (ssize_t) (LIMITS * sizeof(int));
-	(void) close(file);
-	(void) unlink(NEEDED_FILE);
-	return complete;
+	if (length >= 0)
+		(void) unlink(NEEDED_FILE);
+	return length == (ssize_t) (LIMITS * sizeof(int));
 }
 
 /* Called while the library is preloaded, before the size of shared memory is known. */

@@ -29,6 +29,7 @@
 #include "storage/fd.h"
 #include "utils/wait_event.h"
 
+#include "failover/files.h"
 #include "failover/wal/delay.h"
 #include "failover/settings/work_directory.h"
 #include "shmem/shared.h"
@@ -229,15 +230,12 @@ clear_rest_of_file(const Fork *fork)
 void
 pgraft_delay_start(void)
 {
-	int file = BasicOpenFile(FORK_FILE, O_RDONLY | PG_BINARY);
 	Fork fork;
-	bool complete;
+	ssize_t length = pgraft_file_read(FORK_FILE, &fork, sizeof(fork));
 
-	if (file < 0)
+	if (length < 0)
 		return;
-	complete = read(file, &fork, sizeof(fork)) == (ssize_t) sizeof(fork);
-	(void) close(file);
-	if (complete && is_before(&fork) && remove_later_files(&fork) && clear_rest_of_file(&fork))
+	if (length == sizeof(fork) && is_before(&fork) && remove_later_files(&fork) && clear_rest_of_file(&fork))
 		ereport(LOG, (errmsg("removed WAL of timeline %u after %X/%X, which the primary does not have",
 							 (TimeLineID) fork.timeline, LSN_FORMAT_ARGS(fork.position)),
 					  errdetail("This server has not replayed it, and keeps its delay.")));
