@@ -46,7 +46,8 @@ compute_layout(PgraftShared *shared)
 	shared->off_events = TYPEALIGN(64, shared->off_watchers + shared->nwatch * sizeof(pg_atomic_uint64));
 	shared->off_event_watchers = shared->off_events + TYPEALIGN(64, sizeof(PgraftEvents));
 	shared->off_store_readers = shared->off_event_watchers + shared->nwatch * sizeof(pg_atomic_uint64);
-	shared->off_failover = TYPEALIGN(64, shared->off_store_readers + shared->nwatch * sizeof(pg_atomic_uint64));
+	shared->off_clients = shared->off_store_readers + shared->nwatch * sizeof(pg_atomic_uint64);
+	shared->off_failover = TYPEALIGN(64, shared->off_clients + MaxBackends * sizeof(PgraftClient));
 	shared->off_poolers = TYPEALIGN(64, shared->off_failover + sizeof(PgraftFailover));
 	shared->off_slots =
 		TYPEALIGN(4096, shared->off_poolers + sizeof(PgraftPoolerPage) + MaxBackends * sizeof(PgraftPooler));
@@ -140,6 +141,12 @@ pgraft_slot(uint32 number)
 {
 	Assert(number < pgraft_shared->nslots);
 	return (PgraftSlot *) part_at(pgraft_shared->off_slots) + number;
+}
+
+volatile PgraftClient *
+pgraft_client(int procno)
+{
+	return (PgraftClient *) part_at(pgraft_shared->off_clients) + procno;
 }
 
 char *

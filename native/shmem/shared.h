@@ -224,6 +224,17 @@ typedef struct PgraftEvents
 	PgraftEvent entries[PGRAFT_EVENTS_MAX];
 } PgraftEvents;
 
+/* ---------- clients ---------- */
+
+/* The last client that was authenticated in an entry of the array of processes; see catalog_locks.c. */
+typedef struct PgraftClient
+{
+	int32 pid;
+	int32 superuser;
+	int32 command; /* of the program pgraft, as a superuser in the database postgres */
+	int32 blocker; /* the worker ends this command because of that process */
+} PgraftClient;
+
 /* ---------- header ---------- */
 
 typedef struct PgraftShared
@@ -261,6 +272,7 @@ typedef struct PgraftShared
 	uint64 off_failover;
 	uint64 off_poolers;	 /* see pooler_page.h */
 	int64 next_start_ns; /* see restart_backoff.c */
+	uint64 off_clients;
 } PgraftShared;
 
 extern PgraftShared *pgraft_shared;
@@ -289,6 +301,7 @@ extern void pgraft_shared_install_hooks(void);
 extern PgraftStatus *pgraft_status(void);
 extern PgraftMember *pgraft_member(int number);
 extern PgraftSlot *pgraft_slot(uint32 number);
+extern volatile PgraftClient *pgraft_client(int procno);
 extern char *pgraft_large(int number);
 extern pg_atomic_uint64 *pgraft_watchers(void);
 extern pg_atomic_uint64 *pgraft_event_watchers(void);

@@ -36,50 +36,14 @@
 /* The program waits 5 seconds for its login. */
 #define COMMAND_PATIENCE_MS 3000
 
-/* The last client that was authenticated in an entry of the array of processes. */
-typedef struct Client
-{
-	int pid;
-	bool superuser;
-	bool command; /* of the program pgraft, as a superuser in the database postgres */
-	int blocker;  /* the worker ends this command because of that process */
-} Client;
-
-/* In shared memory. */
-static volatile Client *clients = NULL;
-
-static shmem_request_hook_type previous_request = NULL;
-static shmem_startup_hook_type previous_startup = NULL;
 static ClientAuthentication_hook_type previous_authentication = NULL;
 static emit_log_hook_type previous_log_hook = NULL;
-
-static void
-request_clients(void)
-{
-	if (previous_request)
-		previous_request();
-	RequestAddinShmemSpace(MaxBackends * sizeof(Client));
-}
-
-static void
-create_clients(void)
-{
-	void *memory;
-	bool found;
-
-	if (previous_startup)
-		previous_startup();
-	memory = ShmemInitStruct("pgraft clients", MaxBackends * sizeof(Client), &found);
-	if (!found)
-		memset(memory, 0, MaxBackends * sizeof(Client));
-	clients = memory;
-}
 
 /* emit_log_hook of a command */
 static void
 name_blocker(ErrorData *message)
 {
-	int blocker = message->elevel == FATAL && MyProc != NULL ? clients[PGRAFT_MY_PROCNO].blocker : 0;
+	int blocker = message->elevel == FATAL && MyProc != NULL ? pgraft_client(PGRAFT_MY_PROCNO)->blocker : 0;
 
 	if (blocker != 0 && message->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN)
 	{
@@ -96,7 +60,7 @@ name_blocker(ErrorData *message)
 static void
 record_client(Port *port, int status)
 {
-	volatile Client *client = &clients[PGRAFT_MY_PROCNO];
+	volatile PgraftClient *client = pgraft_client(PGRAFT_MY_PROCNO);
 
 	if (previous_authentication)
 		previous_authentication(port, status);
@@ -119,10 +83,6 @@ record_client(Port *port, int status)
 void
 pgraft_catalog_locks_install(void)
 {
-	previous_request = shmem_request_hook;
-	shmem_request_hook = request_clients;
-	previous_startup = shmem_startup_hook;
-	shmem_startup_hook = create_clients;
 	previous_authentication = ClientAuthentication_hook;
 	ClientAuthentication_hook = record_client;
 }
@@ -151,14 +111,14 @@ static bool
 is_application(int pid)
 {
 	for (int i = 0; i < MaxBackends; i++)
-		if (PGRAFT_READ(clients[i].pid) == pid && ProcGlobal->allProcs[i].pid == pid && !clients[i].superuser)
+		if (PGRAFT_READ(pgraft_client(i)->pid) == pid && ProcGlobal->allProcs[i].pid == pid && !pgraft_client(i)->superuser)
 			return true;
 	return false;
 }
 
 /* Ends the applications that block a login.  If "command" is not NULL, ends the waiting process instead. */
 static void
-resolve(int waiter, volatile Client *command)
+resolve(int waiter, volatile PgraftClient *command)
 {
 	static int reported = 0;
 	ArrayType *blockers = DatumGetArrayTypeP(DirectFunctionCall1(pg_blocking_pids, Int32GetDatum(waiter)));
@@ -192,7 +152,7 @@ pgraft_catalog_locks_round(void)
 	for (int left = MaxBackends; left > 0; left--)
 	{
 		PGPROC *process = &ProcGlobal->allProcs[next];
-		volatile Client *client = &clients[next];
+		volatile PgraftClient *client = pgraft_client(next);
 		int pid = process->pid;
 		bool shared = awaits_shared_catalog(process);
 
