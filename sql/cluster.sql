@@ -28,7 +28,7 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_replace_node(integer, integer, text, integer) IS 'replace a member by a new node';
 
 CREATE FUNCTION pgraft_replace_node(old_name text, new_id integer, address text, port integer) RETURNS boolean
-AS 'MODULE_PATHNAME', 'pgraft_replace_node_by_name'
+AS 'MODULE_PATHNAME', 'pgraft_replace_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_replace_node(text, integer, text, integer) IS 'replace the named member by a new node';
 
@@ -39,7 +39,7 @@ COMMENT ON FUNCTION pgraft_remove_node(integer, boolean) IS
     'remove a member from the cluster; with force, also the primary';
 
 CREATE FUNCTION pgraft_remove_node(name text, force boolean DEFAULT false) RETURNS boolean
-AS 'MODULE_PATHNAME', 'pgraft_remove_node_by_name'
+AS 'MODULE_PATHNAME', 'pgraft_remove_node'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_remove_node(text, boolean) IS 'remove the named member; with force, also the primary';
 
@@ -49,7 +49,7 @@ LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_transfer_leadership(integer) IS 'transfer leadership to a member, or to any other if 0';
 
 CREATE FUNCTION pgraft_transfer_leadership(name text) RETURNS boolean
-AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership_by_name'
+AS 'MODULE_PATHNAME', 'pgraft_transfer_leadership'
 LANGUAGE C VOLATILE PARALLEL UNSAFE;
 COMMENT ON FUNCTION pgraft_transfer_leadership(text) IS 'transfer leadership to the named member';
 

@@ -8,6 +8,7 @@
 
 #include "libpq/pqformat.h"
 #include "utils/builtins.h"
+#include "utils/lsyscache.h"
 
 #include "shmem/request.h"
 #include "shmem/status.h"
@@ -20,11 +21,8 @@ PG_FUNCTION_INFO_V1(pgraft_add_node);
 PG_FUNCTION_INFO_V1(pgraft_add_learner);
 PG_FUNCTION_INFO_V1(pgraft_send_credentials);
 PG_FUNCTION_INFO_V1(pgraft_replace_node);
-PG_FUNCTION_INFO_V1(pgraft_replace_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_remove_node);
-PG_FUNCTION_INFO_V1(pgraft_remove_node_by_name);
 PG_FUNCTION_INFO_V1(pgraft_transfer_leadership);
-PG_FUNCTION_INFO_V1(pgraft_transfer_leadership_by_name);
 PG_FUNCTION_INFO_V1(pgraft_confirm_version);
 PG_FUNCTION_INFO_V1(pgraft_snapshot);
 PG_FUNCTION_INFO_V1(pgraft_test);
@@ -85,6 +83,17 @@ name_argument(FunctionCallInfo fcinfo, const char *argument, int32 min)
 						errhint("Use another member. pgraft_node_status() shows the state of this node.")));
 	ereport(ERROR, (errcode(ERRCODE_UNDEFINED_OBJECT), errmsg("server \"%s\" is not a member of the cluster", name),
 					errhint("pgraft_members() shows the names of the members.")));
+}
+
+/* Returns the id of the member in the first argument.  The declaration of the function says whether it is a name. */
+static int32
+member_argument(FunctionCallInfo fcinfo, const char *as_id, const char *as_name, int32 min)
+{
+	Oid *types;
+	int count;
+
+	(void) get_func_signature(fcinfo->flinfo->fn_oid, &types, &count);
+	return types[0] == TEXTOID ? name_argument(fcinfo, as_name, min) : node_argument(fcinfo, 0, as_id, min);
 }
 
 Datum
@@ -152,9 +161,10 @@ pgraft_send_credentials(PG_FUNCTION_ARGS)
 	return (Datum) 0;
 }
 
-static Datum
-replace_node(FunctionCallInfo fcinfo, int32 old_node)
+Datum
+pgraft_replace_node(PG_FUNCTION_ARGS)
 {
+	int32 old_node = member_argument(fcinfo, "old_id", "old_name", 1);
 	StringInfoData request;
 
 	pgraft_wire_begin(&request, PGRAFT_OP_REPLACE_NODE);
@@ -164,20 +174,9 @@ replace_node(FunctionCallInfo fcinfo, int32 old_node)
 }
 
 Datum
-pgraft_replace_node(PG_FUNCTION_ARGS)
+pgraft_remove_node(PG_FUNCTION_ARGS)
 {
-	return replace_node(fcinfo, node_argument(fcinfo, 0, "old_id", 1));
-}
-
-Datum
-pgraft_replace_node_by_name(PG_FUNCTION_ARGS)
-{
-	return replace_node(fcinfo, name_argument(fcinfo, "old_name", 1));
-}
-
-static Datum
-remove_node(FunctionCallInfo fcinfo, int32 node)
-{
+	int32 node = member_argument(fcinfo, "node_id", "name", 1);
 	StringInfoData request;
 
 	pgraft_not_null(fcinfo, 1, "force");
@@ -189,38 +188,15 @@ remove_node(FunctionCallInfo fcinfo, int32 node)
 }
 
 Datum
-pgraft_remove_node(PG_FUNCTION_ARGS)
+pgraft_transfer_leadership(PG_FUNCTION_ARGS)
 {
-	return remove_node(fcinfo, node_argument(fcinfo, 0, "node_id", 1));
-}
-
-Datum
-pgraft_remove_node_by_name(PG_FUNCTION_ARGS)
-{
-	return remove_node(fcinfo, name_argument(fcinfo, "name", 1));
-}
-
-static Datum
-transfer_leadership(FunctionCallInfo fcinfo, int32 node)
-{
+	int32 node = member_argument(fcinfo, "node_id", "name", 0);
 	StringInfoData request;
 
 	pgraft_prevent_write("pgraft_transfer_leadership()");
 	pgraft_wire_begin(&request, PGRAFT_OP_TRANSFER);
 	pq_sendint32(&request, (uint32) node);
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
-}
-
-Datum
-pgraft_transfer_leadership(PG_FUNCTION_ARGS)
-{
-	return transfer_leadership(fcinfo, node_argument(fcinfo, 0, "node_id", 0));
-}
-
-Datum
-pgraft_transfer_leadership_by_name(PG_FUNCTION_ARGS)
-{
-	return transfer_leadership(fcinfo, name_argument(fcinfo, "name", 0));
 }
 
 Datum
