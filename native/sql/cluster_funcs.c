@@ -153,11 +153,8 @@ pgraft_add_learner(PG_FUNCTION_ARGS)
 Datum
 pgraft_send_credentials(PG_FUNCTION_ARGS)
 {
-	StringInfoData request;
-
 	InitMaterializedSRF(fcinfo, 0);
-	pgraft_wire_begin(&request, PGRAFT_OP_SEND_CREDENTIALS);
-	pgraft_named_rows_emit(fcinfo, pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false));
+	pgraft_named_rows_emit(fcinfo, pgraft_ask_rows(PGRAFT_OP_SEND_CREDENTIALS, 0));
 	return (Datum) 0;
 }
 

@@ -218,13 +218,11 @@ hide_values(const List *row)
 static Datum
 show(FunctionCallInfo fcinfo, PgraftOp op)
 {
-	StringInfoData request;
 	List *rows;
 	ListCell *cell;
 
 	InitMaterializedSRF(fcinfo, 0);
-	pgraft_wire_begin(&request, op);
-	rows = pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false);
+	rows = pgraft_ask_rows(op, 0);
 	if (!superuser())
 		foreach(cell, rows)
 			lfirst(cell) = hide_values(lfirst(cell));

@@ -58,11 +58,8 @@ pgraft_cutover_order(PG_FUNCTION_ARGS)
 static List *
 read_rows(FunctionCallInfo fcinfo)
 {
-	StringInfoData request;
-
 	InitMaterializedSRF(fcinfo, 0);
-	pgraft_wire_begin(&request, PGRAFT_OP_CUTOVER_STATUS);
-	return pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false);
+	return pgraft_ask_rows(PGRAFT_OP_CUTOVER_STATUS, 0);
 }
 
 Datum

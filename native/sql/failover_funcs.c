@@ -5,6 +5,8 @@
  * The leader answers all requests.  Orders are recorded in the replicated state, and
  * the servers carry them out afterwards.  If no leader answers, pgraft_failover_status()
  * shows what this server knows, and what is missing.
+ *
+ * org.pgraft.database.health.status.ServerStatus describes the rows of the status.
  */
 #include "prelude.h"
 
@@ -213,16 +215,6 @@ pgraft_recover(PG_FUNCTION_ARGS)
 
 /* ---------- status ---------- */
 
-/* Asks the leader.  Returns rows; see org.pgraft.database.health.status.ServerStatus. */
-static List *
-read_servers(int flags)
-{
-	StringInfoData request;
-
-	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_STATUS);
-	return pgraft_call_rows(&request, PGRAFT_CALL_LARGE | flags, false);
-}
-
 static List *
 unknown_server(int32 node_id, const char *name)
 {
@@ -311,7 +303,7 @@ pgraft_primary(PG_FUNCTION_ARGS)
 {
 	ListCell *cell;
 
-	foreach(cell, read_servers(0))
+	foreach(cell, pgraft_ask_rows(PGRAFT_OP_FAILOVER_STATUS, 0))
 	{
 		if (strcmp(pgraft_column(lfirst(cell), "role", ""), "primary") == 0)
 			PG_RETURN_TEXT_P(cstring_to_text(pgraft_column(lfirst(cell), "name", "")));
@@ -328,7 +320,7 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 	InitMaterializedSRF(fcinfo, 0);
 	PG_TRY();
 	{
-		servers = read_servers(PGRAFT_CALL_BRIEF);
+		servers = pgraft_ask_rows(PGRAFT_OP_FAILOVER_STATUS, PGRAFT_CALL_BRIEF);
 	}
 	PG_CATCH();
 	{
@@ -349,11 +341,8 @@ pgraft_failover_status(PG_FUNCTION_ARGS)
 Datum
 pgraft_failover_history(PG_FUNCTION_ARGS)
 {
-	StringInfoData request;
-
 	InitMaterializedSRF(fcinfo, 0);
-	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_HISTORY);
-	pgraft_named_rows_emit(fcinfo, pgraft_call_rows(&request, PGRAFT_CALL_LARGE, false));
+	pgraft_named_rows_emit(fcinfo, pgraft_ask_rows(PGRAFT_OP_FAILOVER_HISTORY, 0));
 	return (Datum) 0;
 }
 
@@ -433,7 +422,7 @@ pgraft_other_servers(void)
 
 	if (!pgraft_status_read(&status))
 		return NIL;
-	foreach(cell, read_servers(0))
+	foreach(cell, pgraft_ask_rows(PGRAFT_OP_FAILOVER_STATUS, 0))
 	{
 		const List *row = lfirst(cell);
 		int32 node_id = pg_strtoint32(pgraft_column(row, "node_id", "0"));

@@ -45,6 +45,16 @@ pgraft_call_rows(StringInfo request, int flags, bool user_data)
 	return rows;
 }
 
+/* The same for a request without arguments, whose result can be large. */
+List *
+pgraft_ask_rows(PgraftOp op, int flags)
+{
+	StringInfoData request;
+
+	pgraft_wire_begin(&request, op);
+	return pgraft_call_rows(&request, PGRAFT_CALL_LARGE | flags, false);
+}
+
 /* Returns the row with another column.  The strings are not copied; "value" can be NULL. */
 List *
 pgraft_column_add(List *row, const char *name, const char *value)

@@ -7,6 +7,7 @@
 #include "shmem/request.h"
 
 extern List *pgraft_call_rows(StringInfo request, int flags, bool user_data);
+extern List *pgraft_ask_rows(PgraftOp op, int flags);
 extern List *pgraft_column_add(List *row, const char *name, const char *value);
 extern char *pgraft_column(const List *row, const char *name, const char *if_null);
 extern void pgraft_named_rows_emit(FunctionCallInfo fcinfo, const List *rows);
