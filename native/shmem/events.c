@@ -40,7 +40,6 @@ typedef struct QueuedEvent
 {
 	int64 time_ms;
 	int kind;
-	int len;
 	char text[PGRAFT_EVENT_DETAIL_SIZE];
 } QueuedEvent;
 
@@ -55,15 +54,6 @@ static int64 dropped = 0;
  * usual case.
  */
 static pg_atomic_uint32 queue_pending;
-
-static int64
-current_time_ms(void)
-{
-	struct timespec now;
-
-	clock_gettime(CLOCK_REALTIME, &now);
-	return (int64) now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
 
 /* Copies a text with its terminating NUL, truncated at a character boundary. */
 static void
@@ -100,7 +90,7 @@ wake_readers(void)
 static bool lease_reported = false;
 
 static void
-write_event(int64 kind, int64 time_ms, const char *text, int len)
+write_event(int64 kind, int64 time_ms, const char *text)
 {
 	int64 id = pgraft_events_last() + 1;
 	PgraftEvent *event = entry_of(id);
@@ -115,7 +105,7 @@ write_event(int64 kind, int64 time_ms, const char *text, int len)
 		lease_reported = false;
 	event->time_ms = time_ms;
 	event->kind = kind;
-	copy_detail(event->detail, text, len);
+	copy_detail(event->detail, text, (int) strlen(text));
 	pg_write_barrier();
 	pg_atomic_write_u64(&event->id, (uint64) id);
 	pg_write_barrier();
@@ -142,7 +132,7 @@ pgraft_event_report(PgraftEventKind kind, const char *format, ...)
 	vsnprintf(text, sizeof(text), format, arguments);
 	va_end(arguments);
 	pgraft_events_drain(false);
-	write_event(kind, current_time_ms(), text, (int) strlen(text));
+	write_event(kind, pgraft_unix_ms(), text);
 }
 
 /* ---------- events of the engine ---------- */
@@ -156,10 +146,9 @@ pgraft_event_put(int kind, const char *text, int len)
 	{
 		QueuedEvent *event = &queue[queued++ % QUEUE_EVENTS];
 
-		event->time_ms = current_time_ms();
+		event->time_ms = pgraft_unix_ms();
 		event->kind = kind;
 		copy_detail(event->text, text, Max(len, 0));
-		event->len = (int) strlen(event->text);
 	}
 	else
 		dropped++;
@@ -214,7 +203,7 @@ pgraft_events_drain(bool at_exit)
 		return;
 	/* Limit the loop, because the engine may add events as fast as this. */
 	for (int i = 0; i < QUEUE_EVENTS && dequeue(&event, at_exit, &lost); i++)
-		write_event(event.kind, event.time_ms, event.text, event.len);
+		write_event(event.kind, event.time_ms, event.text);
 	if (lost > 0)
 		skip_ids(lost);
 }

@@ -235,6 +235,16 @@ pgraft_boottime(void)
 	return (int64) now.tv_sec * PGRAFT_NS_PER_S + now.tv_nsec;
 }
 
+/* Unix time in milliseconds.  May be called on any thread. */
+int64
+pgraft_unix_ms(void)
+{
+	struct timespec now;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	return (int64) now.tv_sec * 1000 + now.tv_nsec / PGRAFT_NS_PER_MS;
+}
+
 /* Wakes a process.  May be called on any thread, and with any number. */
 void
 pgraft_set_latch_of(int32 procno)

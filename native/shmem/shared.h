@@ -315,6 +315,7 @@ extern int64 pgraft_store_generation(void);
 
 extern bool pgraft_large_claim(int number, PgraftSlot *slot);
 extern void pgraft_slot_mark_ready(PgraftSlot *slot);
+extern int64 pgraft_unix_ms(void);
 extern void pgraft_wait_latch(long timeout_ms);
 extern void pgraft_count_read(void);
 

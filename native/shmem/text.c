@@ -224,8 +224,8 @@ pgraft_lossy_text(const char *text, int size)
  * Converts bytes to text in the database encoding, or raises an error.  For
  * data that is always text, or that a function's bytea variant can read.
  */
-char *
-pgraft_cstring(PgraftBytes bytes, const char *what)
+static char *
+text_or_error(PgraftBytes bytes, const char *what)
 {
 	if (!pgraft_is_text(bytes))
 		ereport(ERROR, (errcode(ERRCODE_CHARACTER_NOT_IN_REPERTOIRE), errmsg("%s is not valid text", what),
@@ -238,6 +238,6 @@ Datum
 pgraft_datum(PgraftBytes bytes, PgraftKind kind, const char *what)
 {
 	if (kind == PGRAFT_TEXT)
-		return CStringGetTextDatum(pgraft_cstring(bytes, what));
+		return CStringGetTextDatum(text_or_error(bytes, what));
 	return PointerGetDatum(cstring_to_text_with_len(bytes.data, bytes.len));
 }

@@ -25,7 +25,6 @@ extern bool pgraft_is_text(PgraftBytes bytes);
 extern char *pgraft_text_or_null(PgraftBytes bytes);
 extern char *pgraft_printable(PgraftBytes bytes);
 extern char *pgraft_lossy_text(const char *text, int size);
-extern char *pgraft_cstring(PgraftBytes bytes, const char *what);
 extern Datum pgraft_datum(PgraftBytes bytes, PgraftKind kind, const char *what);
 
 #endif /* PGRAFT_TEXT_H */

@@ -39,12 +39,6 @@ pgraft_wire_put_bytes(StringInfo request, PgraftBytes bytes)
 	appendBinaryStringInfo(request, bytes.data, bytes.len);
 }
 
-void
-pgraft_wire_put_bool(StringInfo request, bool value)
-{
-	pq_sendbyte(request, value ? 1 : 0);
-}
-
 /* Adds the body of a put, which is the same inside a transaction. */
 void
 pgraft_wire_put_put(StringInfo request, PgraftBytes key, PgraftBytes value, int64 lease)

@@ -34,7 +34,6 @@ typedef struct PgraftWireEntry
 
 extern void pgraft_wire_begin(StringInfo request, PgraftOp op);
 extern void pgraft_wire_put_bytes(StringInfo request, PgraftBytes bytes);
-extern void pgraft_wire_put_bool(StringInfo request, bool value);
 extern void pgraft_wire_put_put(StringInfo request, PgraftBytes key, PgraftBytes value, int64 lease);
 extern void pgraft_wire_put_range(StringInfo request, PgraftBytes key, PgraftBytes range_end, int64 limit,
 								  int64 revision, uint8 flags);

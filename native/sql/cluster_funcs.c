@@ -244,6 +244,6 @@ pgraft_set_debug(PG_FUNCTION_ARGS)
 
 	pgraft_not_null(fcinfo, 0, "enabled");
 	pgraft_wire_begin(&request, PGRAFT_OP_SET_DEBUG);
-	pgraft_wire_put_bool(&request, PG_GETARG_BOOL(0));
+	pq_sendbyte(&request, PG_GETARG_BOOL(0));
 	PG_RETURN_BOOL(pgraft_call_bool(&request, 0));
 }

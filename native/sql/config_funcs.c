@@ -76,7 +76,7 @@ add_change(StringInfo request, const char *name, const char *value)
 		if (value != NULL && pg_strcasecmp(name, in_catalog[i]) == 0)
 			(void) set_config_option(name, value, PGC_SUSET, PGC_S_SESSION, GUC_ACTION_SET, false, ERROR, false);
 	put_text(request, name);
-	pgraft_wire_put_bool(request, value != NULL);
+	pq_sendbyte(request, value != NULL);
 	put_text(request, value != NULL ? value : "");
 }
 

@@ -9,7 +9,6 @@
 #include "funcapi.h"
 #include "utils/timestamp.h"
 
-#include "guc.h"
 #include "shmem/events.h"
 #include "shmem/shared.h"
 #include "shmem/status.h"

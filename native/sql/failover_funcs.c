@@ -87,7 +87,7 @@ order(const char *function, PgraftFailoverOrder kind, PgraftBytes target, bool a
 	pgraft_wire_begin(&request, PGRAFT_OP_FAILOVER_ORDER);
 	appendStringInfoChar(&request, (char) kind);
 	pgraft_wire_put_bytes(&request, target);
-	pgraft_wire_put_bool(&request, accept_loss);
+	pq_sendbyte(&request, accept_loss);
 	response = pgraft_call(&request, PGRAFT_CALL_WRITE);
 	changed = pgraft_wire_get_u8(&response) != 0;
 	name = pgraft_wire_get_text(&response);

@@ -7,6 +7,4 @@
 /* Asks the leader.  Returns a list of PgraftOtherServer, without witnesses. */
 extern List *pgraft_other_servers(void);
 
-/* The name of this server, as the others see it. */
-
 #endif /* PGRAFT_FAILOVER_FUNCS_H */

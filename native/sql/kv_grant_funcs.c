@@ -110,7 +110,7 @@ pgraft_kv_enforce_grants(PG_FUNCTION_ARGS)
 	pgraft_not_null(fcinfo, 0, "enforce");
 	pgraft_prevent_write("pgraft_kv_enforce_grants()");
 	pgraft_wire_begin(&request, PGRAFT_OP_KEY_ENFORCE);
-	pgraft_wire_put_bool(&request, PG_GETARG_BOOL(0));
+	pq_sendbyte(&request, PG_GETARG_BOOL(0));
 	PG_RETURN_BOOL(pgraft_call_bool(&request, PGRAFT_CALL_WRITE));
 }
 

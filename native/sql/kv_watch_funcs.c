@@ -14,7 +14,6 @@
 
 #include "funcapi.h"
 
-#include "guc.h"
 #include "shmem/status.h"
 #include "shmem/text.h"
 #include "shmem/watch.h"

@@ -92,7 +92,7 @@ record_report(FunctionCallInfo fcinfo)
 	copy_argument(report.version, fcinfo, 3, "version");
 	require_client_with_failover();
 	strlcpy(report.address, MyProcPort->remote_host, sizeof(report.address));
-	report.reported_ms = pgraft_poolers_clock_ms();
+	report.reported_ms = pgraft_unix_ms();
 	report.drained_for = !PG_ARGISNULL(2) && PG_GETARG_BOOL(2) ? known_closing_ns : 0;
 	report.reconnected_for = known_reconnects;
 	report.paused = PG_ARGISNULL(4) ? -1 : PG_GETARG_BOOL(4);

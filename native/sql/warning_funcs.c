@@ -8,7 +8,6 @@
 #include "utils/builtins.h"
 #include "utils/timestamp.h"
 
-#include "guc.h"
 #include "shmem/shared.h"
 #include "shmem/status.h"
 

@@ -54,7 +54,6 @@ leave_guarded_call(int signal_number, const siginfo_t *info, const void *context
 	if (!guard_armed || info->si_code <= 0 || !pthread_equal(pthread_self(), guard_thread))
 		return;
 	guard_armed = 0;
-	guard_fault->address = info->si_addr;
 	strlcpy(guard_fault->text,
 			signal_number == SIGBUS ? "could not read a page (SIGBUS)" : "invalid address in the file (SIGSEGV)",
 			sizeof(guard_fault->text));
@@ -132,7 +131,6 @@ pgraft_guard_assertion(const char *message)
 	if (!guard_armed)
 		return;
 	guard_armed = 0;
-	guard_fault->address = NULL;
 	strlcpy(guard_fault->text, message, sizeof(guard_fault->text));
 	siglongjmp(guard_jump, 1);
 }

@@ -4,7 +4,6 @@
 
 typedef struct PgraftFault
 {
-	const void *address; /* NULL: unknown */
 	char text[256];
 } PgraftFault;
 

@@ -111,7 +111,8 @@ static bool
 is_application(int pid)
 {
 	for (int i = 0; i < MaxBackends; i++)
-		if (PGRAFT_READ(pgraft_client(i)->pid) == pid && ProcGlobal->allProcs[i].pid == pid && !pgraft_client(i)->superuser)
+		if (PGRAFT_READ(pgraft_client(i)->pid) == pid && ProcGlobal->allProcs[i].pid == pid &&
+			!pgraft_client(i)->superuser)
 			return true;
 	return false;
 }

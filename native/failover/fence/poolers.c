@@ -52,13 +52,6 @@ pgraft_poolers_state(void)
 	return PGRAFT_POOLER_UNAVAILABLE;
 }
 
-/* The clock of PgraftPooler.reported_ms. */
-int64
-pgraft_poolers_clock_ms(void)
-{
-	return (GetCurrentTimestamp() - pgraft_timestamp(0)) / 1000;
-}
-
 /* Returns a pooler that is not ready for this request to pause, or NULL. */
 static const PgraftPooler *
 find_busy(int64 closing_ns)
@@ -96,7 +89,7 @@ pgraft_poolers_round(void)
 static bool
 is_blocked(const PgraftPoolerPage *page)
 {
-	int64 now_ms = pgraft_poolers_clock_ms();
+	int64 now_ms = pgraft_unix_ms();
 
 	for (int i = 0; i < page->count; i++)
 	{

@@ -42,7 +42,6 @@ typedef enum PgraftPause
 
 /* Any process. */
 extern PgraftPoolerState pgraft_poolers_state(void);
-extern int64 pgraft_poolers_clock_ms(void);
 extern int pgraft_poolers_limit_seconds(void);
 
 /* The worker. */
