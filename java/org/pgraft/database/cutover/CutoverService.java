@@ -17,8 +17,8 @@ import org.pgraft.database.rules.LeaderView;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.upgrade.Aftercare;
-import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.upgrade.DebianStart;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * Takes the steps of this server in a cutover, as {@link CutoverDecision} decides them.

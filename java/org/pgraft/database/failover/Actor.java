@@ -83,7 +83,8 @@ final class Actor {
         }
         final List<PostgresServer.Peer> peers = new ArrayList<>();
         final Map<Integer, String> addresses = new HashMap<>();
-        for (int node : members.stream().filter(member -> !primary.isWitness(member)).toList()) {
+        for (int node :
+                members.stream().filter(member -> !primary.isWitness(member)).toList()) {
             final LeaderView.Server known = view.servers().get(node);
             addresses.put(node, known == null ? "" : known.address());
             if (node != context.self()) {
@@ -94,8 +95,8 @@ final class Actor {
         server.peers(ownSlot, peers);
         // Poolers compare the timelines of a generation, so the WAL of this server must belong to it.
         if (!seen.state().orders().recovery().isPending(context.self())) {
-            server.announce(new PostgresServer.Membership(
-                    group.generation(), context.self(), addresses, group.removed()));
+            server.announce(
+                    new PostgresServer.Membership(group.generation(), context.self(), addresses, group.removed()));
         }
     }
 

@@ -13,7 +13,6 @@ import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.PostgresErrors;
 import org.pgraft.database.health.Replay.Stall;
-import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.health.status.NoLeader;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.PostgresServer.Problem;
@@ -25,12 +24,12 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.database.rules.ServerReport.Role;
 import org.pgraft.node.runtime.LastingProblem;
+import org.pgraft.shared.health.ServerState;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds out what does not work on this server, and reports it to the operators who connect to it. It logs
- * what lasts.
+ * Finds out what does not work on this server, and reports it to the operators who connect to it. It logs what lasts.
  *
  * <p>Threads: that of {@link FailoverService}. Any thread may call {@link #withoutLeader}.
  */
@@ -112,8 +111,9 @@ final class Explainer {
             LOG.warn("no primary is available: {}", noPrimary.text());
         }
         if (notNormal.isDue(obstacle.cause(), now)) {
-            final boolean detached =
-                    own.role() != Role.PRIMARY && !own.upstream().receiving() && !own.member().isWitness();
+            final boolean detached = own.role() != Role.PRIMARY
+                    && !own.upstream().receiving()
+                    && !own.member().isWitness();
             LOG.warn("{}{}", detached ? "this server does not follow the primary: " : "", obstacle.text());
         }
     }

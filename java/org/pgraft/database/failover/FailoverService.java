@@ -34,8 +34,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the failover of the PostgreSQL primary on this node. {@link #phases} has the phases of a round. The
- * other methods answer questions of the engine.
+ * Runs the failover of the PostgreSQL primary on this node. {@link #phases} has the phases of a round. The other
+ * methods answer questions of the engine.
  *
  * <p>Threads: one scheduled thread runs the rounds. Reports of other nodes and answers of the leader arrive on any
  * thread.

@@ -87,9 +87,7 @@ final class Leading {
         if (state.lastOutageUnknown()) {
             outages.before(state.epoch()).ifPresent(millis -> known.propose(state.withOutage(millis)));
         }
-        if (known.view().served()
-                && knowsServers()
-                && sites.lead(state, leader.cluster(state, group.members()), now)) {
+        if (known.view().served() && knowsServers() && sites.lead(state, leader.cluster(state, group.members()), now)) {
             context.rounds().changed();
         }
     }

@@ -2,7 +2,6 @@ package org.pgraft.database.failover;
 
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
-import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.health.status.ServerHealth;
 import org.pgraft.database.health.status.ServerStatus;
 import org.pgraft.database.health.status.StandbyFreshness;
@@ -17,6 +16,7 @@ import org.pgraft.database.rules.ServerReport.Fault;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.EventSink;
+import org.pgraft.shared.health.ServerState;
 
 /**
  * The first phase of a round: reads the server, the replicated state and the last answer of the leader.
@@ -109,7 +109,8 @@ final class Observer {
     private void updateHealth(Observation seen) {
         final ServerReport own = seen.own();
         final boolean open = server.isReadable() && !server.maintenance().isClosed(clock.nanos());
-        freshness.see(own, seen.state(), seen.view(), clock.nanos() - context.known().silenceNanos());
+        freshness.see(
+                own, seen.state(), seen.view(), clock.nanos() - context.known().silenceNanos());
         // Until this node has caught up, its store has the state from before its start. A primary has its lease.
         final boolean current = reported != null || own.role() == ServerReport.Role.PRIMARY;
         last = new Last(

@@ -7,7 +7,6 @@ import org.pgraft.database.datadir.Rebuild;
 import org.pgraft.database.health.Activity;
 import org.pgraft.database.health.Condition;
 import org.pgraft.database.health.HandOverWait;
-import org.pgraft.shared.health.ServerState;
 import org.pgraft.database.leader.SiteLags;
 import org.pgraft.database.localserver.PostgresServer;
 import org.pgraft.database.localserver.PostgresServer.Action;
@@ -24,6 +23,7 @@ import org.pgraft.database.rules.SlotValidity;
 import org.pgraft.database.switchover.HandOver;
 import org.pgraft.database.switchover.HandOverControl;
 import org.pgraft.database.switchover.SuccessorCheck;
+import org.pgraft.shared.health.ServerState;
 import org.pgraft.shared.postgres.WalEnd;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -125,7 +125,8 @@ final class Planner {
 
     /** The server follows a new generation only afterwards. With WAL of its timeline, it could not be checked. */
     private boolean entersGeneration(Observation seen) {
-        final Optional<FailoverState> accepted = new NewGeneration(context.options().rules())
+        final Optional<FailoverState> accepted = new NewGeneration(
+                        context.options().rules())
                 .accept(seen.state(), seen.own(), context.group().previousGeneration(), rebuild.copied());
         accepted.ifPresent(known::propose);
         return accepted.isPresent();

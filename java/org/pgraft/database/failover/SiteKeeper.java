@@ -99,7 +99,8 @@ final class SiteKeeper {
                 && state.orders().successor() == 0) {
             LOG.warn("canceling the switch to site {}, because it takes too long", target);
             context.known()
-                    .propose(state.withOrders(state.orders().with(state.orders().sites().withTarget(""))));
+                    .propose(state.withOrders(
+                            state.orders().with(state.orders().sites().withTarget(""))));
             return true;
         }
         if (!step.isDone()

@@ -150,8 +150,7 @@ public final class StatusCommand extends ClusterCommand {
         };
         show.accept("restarting", names -> "rolling restart: restarting " + names);
         show.accept("waiting", names -> "rolling restart: still to restart " + names);
-        show.accept(
-                "failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
+        show.accept("failed", names -> "the rolling restart has stopped at " + names + "; see pgraft config show");
         show.accept("pending", names -> "a restart is pending on " + names + "; run pgraft restart --pending");
     }
 

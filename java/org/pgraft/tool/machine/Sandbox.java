@@ -247,7 +247,8 @@ public record Sandbox(
     /** The first running node that answers a query with this value. */
     private Optional<Node> first(String query, Object answer) {
         return running().stream()
-                .filter(node -> node.ask(query).stream().anyMatch(row -> row.values().containsValue(answer)))
+                .filter(node ->
+                        node.ask(query).stream().anyMatch(row -> row.values().containsValue(answer)))
                 .findFirst();
     }
 

@@ -25,8 +25,8 @@ record ConfigPeers(Replica replica, PeerClients clients) implements ConfigMember
 
     @Override
     public List<ConfigMembers.Member> all(long timeoutNanos) throws PgraftException {
-        return NamedRow.decodeAll(Responses.require(
-                        replica.askLeader(new FailoverRequest.Status(), timeoutNanos).join()))
+        return NamedRow.decodeAll(Responses.require(replica.askLeader(new FailoverRequest.Status(), timeoutNanos)
+                        .join()))
                 .stream()
                 .map(row -> new ConfigMembers.Member(
                         Integer.parseInt(row.get("node_id")),

@@ -299,8 +299,7 @@ public final class Engine {
     }
 
     private void fence() {
-        Optional.ofNullable(replica)
-                .ifPresent(current -> current.access.lease().lost("the cluster was recovered"));
+        Optional.ofNullable(replica).ifPresent(current -> current.access.lease().lost("the cluster was recovered"));
     }
 
     /** The worker exits without closing anything. So nothing can renew the leases afterwards. */
@@ -495,7 +494,10 @@ public final class Engine {
     public Optional<ServerHealth> serverHealth() {
         final Replica current = replica;
         return settings.failover().enabled()
-                ? Optional.of(current == null ? ServerHealth.STARTING : current.failover.service().health())
+                ? Optional.of(
+                        current == null
+                                ? ServerHealth.STARTING
+                                : current.failover.service().health())
                 : Optional.empty();
     }
 
@@ -514,7 +516,10 @@ public final class Engine {
         final Replica current = replica;
         return current == null
                 ? ""
-                : serverHealth().flatMap(health -> health.followed(self)).map(current::nameOf).orElse("");
+                : serverHealth()
+                        .flatMap(health -> health.followed(self))
+                        .map(current::nameOf)
+                        .orElse("");
     }
 
     /**

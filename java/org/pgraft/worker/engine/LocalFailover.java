@@ -97,7 +97,8 @@ record LocalFailover(
                 self.node(),
                 settings.pgdata(),
                 parts.host().server().buffers(),
-                new BufferPeers(self.node(), replica.cluster, raft, parts.network().clients()),
+                new BufferPeers(
+                        self.node(), replica.cluster, raft, parts.network().clients()),
                 parts.host().clock());
         final BusyDisk data = new BusyDisk(settings.pgdata());
         final BusyDisk wal = new BusyDisk(settings.pgdata().resolve("pg_wal"));
@@ -229,7 +230,9 @@ record LocalFailover(
 
         @Override
         public long heardNanos(long nowNanos) {
-            return replica.access.lease().isHeld() ? nowNanos : replica.access.voter().logMessageNanos();
+            return replica.access.lease().isHeld()
+                    ? nowNanos
+                    : replica.access.voter().logMessageNanos();
         }
 
         @Override
@@ -244,7 +247,10 @@ record LocalFailover(
 
         @Override
         public boolean refusesConnections(int node) {
-            return replica.knownPeers.failure(node).filter(ConnectionFailure::isRefusal).isPresent();
+            return replica.knownPeers
+                    .failure(node)
+                    .filter(ConnectionFailure::isRefusal)
+                    .isPresent();
         }
 
         @Override

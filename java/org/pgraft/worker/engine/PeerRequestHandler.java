@@ -148,7 +148,8 @@ final class PeerRequestHandler implements PeerMessageDecoder.Receiver {
     private Answer becomeMember(Optional<UUID> removed) {
         try {
             identity.becomeMember(removed);
-            return new Answer(Verdict.ANSWERED, replica.memberRegistration.entry().encode());
+            return new Answer(
+                    Verdict.ANSWERED, replica.memberRegistration.entry().encode());
         } catch (IOException e) {
             return Answer.refused("the server could not write its identity: " + e);
         }

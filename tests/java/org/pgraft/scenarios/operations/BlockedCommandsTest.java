@@ -106,8 +106,9 @@ final class BlockedCommandsTest extends MachinesFixture {
             for (TestNode other : others) {
                 other.kill();
             }
-            followHint(ended, "recover", "--yes");
+            // A recovery needs no session.
             assertContains(recover(n1, "--yes"), "n1 is the primary");
+            assertContains(ended.get().getMessage(), "terminating connection");
         }
         awaitWrite(n1);
     }
