@@ -1,18 +1,16 @@
 /*
  * files.c
- *	  Finds out whether the files of this server are still there, and reads small files.
+ *	  Finds out whether the files of this server are still there.
  *
  * After somebody has deleted the data directory, or its disk is gone, PostgreSQL
  * continues to stream and to confirm WAL for up to a minute, because its processes
  * keep their open files.  Such a server must not count for commits, and must not be
  * promoted.
  *
- * Threads: the worker's main thread for pgraft_files_are_complete(), otherwise any process.
- * Locks: none.
+ * Threads: the worker's main thread.  Locks: none.
  */
 #include "prelude.h"
 
-#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -152,32 +150,4 @@ pgraft_files_are_complete(bool working)
 		strlcpy(failover->missing_file, missing, sizeof(failover->missing_file));
 	}
 	return missing[0] == '\0';
-}
-
-/*
- * Reads the start of a file.  Returns the number of bytes, which is 0 if the read fails,
- * or -1 if the file cannot be opened.  Safe in a signal handler.
- */
-ssize_t
-pgraft_file_read(const char *path, void *buffer, size_t size)
-{
-	int file = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t length;
-
-	if (file < 0)
-		return -1;
-	length = read(file, buffer, size);
-	(void) close(file);
-	return Max(length, 0);
-}
-
-/* Returns the number with which a file begins, or "otherwise". */
-int64
-pgraft_file_number(const char *path, int64 otherwise)
-{
-	char text[32] = "";
-	long long number;
-
-	(void) pgraft_file_read(path, text, sizeof(text) - 1);
-	return sscanf(text, "%lld", &number) == 1 ? number : otherwise;
 }

@@ -20,7 +20,7 @@
 
 #include "storage/fd.h"
 
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "guc.h"
 #include "worker/process_limits.h"
 

@@ -19,7 +19,7 @@
 #include "utils/pidfile.h"
 
 #include "failover/fence/postmaster_status.h"
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 
 /* All server processes run in the data directory. */
 #define LOCK_FILE	   "postmaster.pid"

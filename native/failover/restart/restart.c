@@ -32,7 +32,7 @@
 #include "utils/guc.h"
 #include "utils/timestamp.h"
 
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "failover/restart/fallback.h"
 #include "failover/restart/offline.h"
 #include "failover/fence/poolers.h"

@@ -26,7 +26,7 @@
 #include "utils/guc.h"
 #include "utils/varlena.h"
 
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "failover/settings/config_files.h"
 #include "failover/settings/setting_list.h"
 #include "failover/restart/start_check.h"

@@ -34,7 +34,7 @@
 #include "utils/guc_tables.h"
 #include "utils/varlena.h"
 
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "failover/settings/guard.h"
 #include "failover/settings/settings.h"
 #include "failover/settings/work_directory.h"

@@ -30,7 +30,7 @@
 #include "storage/fd.h"
 
 #include "failover/background/checkpoint.h"
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "failover/settings/config_files.h"
 #include "failover/settings/limits.h"
 #include "failover/settings/overrides.h"

@@ -29,7 +29,7 @@
 #include "storage/fd.h"
 #include "utils/wait_event.h"
 
-#include "failover/files.h"
+#include "failover/settings/small_file.h"
 #include "failover/wal/delay.h"
 #include "failover/settings/work_directory.h"
 #include "shmem/shared.h"

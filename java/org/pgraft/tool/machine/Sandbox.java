@@ -13,7 +13,6 @@ import java.util.Set;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.pgraft.shared.os.DurableFile;
-import org.pgraft.shared.postgres.Release;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
 import org.pgraft.tool.sql.Endpoint;
@@ -40,6 +39,10 @@ public record Sandbox(
 
         public LocalServer server() {
             return new LocalServer(directory.resolve(name()), directory.resolve(name()));
+        }
+
+        private String release() throws IOException {
+            return Files.readString(server().data().resolve("PG_VERSION")).strip();
         }
 
         public Path log() {
@@ -205,7 +208,7 @@ public record Sandbox(
     /** The program that starts a node. During a major upgrade, the nodes can need different releases. */
     public Path serverProgram(Node node) throws IOException, InterruptedException {
         final Path script = directory.resolve(node.name() + ".pgraft/postgres");
-        return Files.exists(script) && !Release.version(node.server().data()).equals(installation.version())
+        return Files.exists(script) && !node.release().equals(installation.version())
                 ? script
                 : installation.program("postgres");
     }
@@ -214,7 +217,7 @@ public record Sandbox(
     public void adoptRelease() throws IOException, InterruptedException {
         final Set<String> releases = new HashSet<>();
         for (Node node : nodes) {
-            releases.add(Release.version(node.server().data()));
+            releases.add(node.release());
         }
         if (releases.size() == 1 && !releases.contains(installation.version())) {
             new Sandbox(directory, nodes.get(0).server().installation(), sockets, nodes, settings).save();
