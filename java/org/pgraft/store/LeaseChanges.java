@@ -42,7 +42,7 @@ record LeaseChanges(Txn<ByteBuffer> txn, KeySpace keys, TtlLeases leases, Counte
     /** @throws PgraftException if the lease does not exist */
     ByteBuffer revoke(LeaseRequest.Revoke request) throws PgraftException {
         final long before = counters.get(Counter.REVISION);
-        final int deleted = remove(require(request.lease()), before + 1, 0);
+        final int deleted = remove(leases.require(request.lease()), before + 1, 0);
         final long after = deleted > 0 ? before + 1 : before;
         counters.set(Counter.REVISION, after);
         return Responses.begin().i64(after).i64(deleted).done();
@@ -119,7 +119,7 @@ record LeaseChanges(Txn<ByteBuffer> txn, KeySpace keys, TtlLeases leases, Counte
      * lookup.
      */
     private void check(long id, int puts) throws PgraftException {
-        final TtlLease lease = require(id);
+        final TtlLease lease = leases.require(id);
         if (lease.keys() + puts > Limits.LEASE_KEYS_MAX) {
             throw new PgraftException(
                     SqlState.LIMIT_EXCEEDED,
@@ -128,9 +128,5 @@ record LeaseChanges(Txn<ByteBuffer> txn, KeySpace keys, TtlLeases leases, Counte
                             + Limits.LEASE_KEYS_MAX + ".",
                     "Use another lease for more keys.");
         }
-    }
-
-    private TtlLease require(long id) throws PgraftException {
-        return leases.find(id).orElseThrow(() -> new PgraftException(TtlLeases.missing(id)));
     }
 }

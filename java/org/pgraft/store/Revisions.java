@@ -17,35 +17,25 @@ final class Revisions {
         if (wanted == 0) {
             return newest;
         }
-        if (wanted > newest) {
-            throw future(wanted, newest);
-        }
-        if (wanted < compacted) {
-            throw compacted(wanted, compacted);
-        }
+        check(wanted, newest, compacted, wanted < compacted);
         return wanted;
     }
 
     /** @throws PgraftException if the revision was already compacted or does not exist yet */
     static void checkCompactable(long wanted, long newest, long compacted) throws PgraftException {
+        check(wanted, newest, compacted, wanted <= compacted);
+    }
+
+    private static void check(long wanted, long newest, long compacted, boolean tooOld) throws PgraftException {
         if (wanted > newest) {
-            throw future(wanted, newest);
+            throw notAvailable(wanted, "does not exist yet", "The store is at revision " + newest + ".");
         }
-        if (wanted <= compacted) {
-            throw compacted(wanted, compacted);
+        if (tooOld) {
+            throw notAvailable(wanted, "has been compacted", "The oldest available revision is " + compacted + ".");
         }
     }
 
-    private static PgraftException future(long wanted, long newest) {
-        return notAvailable("revision " + wanted + " does not exist yet", "The store is at revision " + newest + ".");
-    }
-
-    private static PgraftException compacted(long wanted, long compacted) {
-        return notAvailable(
-                "revision " + wanted + " has been compacted", "The oldest available revision is " + compacted + ".");
-    }
-
-    private static PgraftException notAvailable(String message, String detail) {
-        return new PgraftException(SqlState.REVISION_NOT_KEPT, message, detail, "");
+    private static PgraftException notAvailable(long wanted, String problem, String detail) {
+        return new PgraftException(SqlState.REVISION_NOT_KEPT, "revision " + wanted + " " + problem, detail, "");
     }
 }

@@ -456,7 +456,7 @@ public final class Store implements AutoCloseable {
      * @throws PgraftException if the lease does not exist
      */
     public TtlLease requireTtlLease(long lease) throws PgraftException {
-        return applier.ttlLeases().find(lease).orElseThrow(() -> new PgraftException(TtlLeases.missing(lease)));
+        return applier.ttlLeases().require(lease);
     }
 
     /** All current and former members, in the order of their ids. */

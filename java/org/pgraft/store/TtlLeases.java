@@ -12,8 +12,8 @@ import org.lmdbjava.Dbi;
 import org.lmdbjava.GetOp;
 import org.lmdbjava.SeekOp;
 import org.lmdbjava.Txn;
-import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.Limits;
+import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.os.CorruptFileException;
 
@@ -64,14 +64,14 @@ final class TtlLeases {
         return Collections.unmodifiableCollection(leases.values());
     }
 
-    /** The error for a lease that does not exist. */
-    static Failure missing(long id) {
-        return new Failure(
+    /** @throws PgraftException if the lease does not exist */
+    TtlLease require(long id) throws PgraftException {
+        return find(id).orElseThrow(() -> new PgraftException(
                 SqlState.NO_SUCH_OBJECT,
                 "lease " + id + " does not exist",
                 "It has expired, was revoked, or was never granted. The keys of an expired or revoked lease are"
                         + " deleted.",
-                "Grant a new lease with pgraft_lease_grant().");
+                "Grant a new lease with pgraft_lease_grant()."));
     }
 
     Optional<TtlLease> find(long id) {

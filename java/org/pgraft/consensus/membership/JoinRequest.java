@@ -15,7 +15,6 @@ import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Requests;
-import org.pgraft.node.protocol.Responses;
 import org.pgraft.shared.os.HostPort;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -64,10 +63,8 @@ public record JoinRequest(int self, UUID cluster, String clusterId, PeerClients 
                         ? reply(newNode, bytes)
                         : new Reply(
                                 null,
-                                new PeerMessage.Answer(
-                                        PeerMessage.Verdict.ANSWERED,
-                                        Responses.error(MembershipErrors.couldNotConnect(
-                                                id, newNode.address(), ConnectionFailure.of(failure))))));
+                                ChangeResult.failed(MembershipErrors.couldNotConnect(
+                                        id, newNode.address(), ConnectionFailure.of(failure)))));
     }
 
     private byte[] request(int id, Optional<UUID> removed) {

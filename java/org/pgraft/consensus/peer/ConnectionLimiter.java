@@ -10,6 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import org.apache.ratis.thirdparty.io.netty.buffer.ByteBuf;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler.Sharable;
@@ -94,7 +95,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
             channel.unsafe().closeForcibly();
             return;
         }
-        channel.closeFuture().addListener(closed -> closed(connection));
+        channel.closeFuture().addListener(closed -> forget(connection));
         channel.pipeline().addLast(connection);
         addHandlers.accept(channel);
         listening.fireChannelRead(accepted);
@@ -134,30 +135,22 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         connectionsByAddress.values().stream()
                 .filter(connection -> !connection.member)
                 .forEach(connection -> counts.merge(connection.host, 1, Integer::sum));
-        Connection oldest = null;
-        for (Connection connection : connectionsByAddress.values()) {
-            if (!connection.member && (oldest == null || counts.get(connection.host) > counts.get(oldest.host))) {
-                oldest = connection;
-            }
-        }
-        if (oldest == null) {
-            return false;
-        }
-        closeConnection(oldest);
-        return true;
+        return closeHeaviest(connection -> counts.get(connection.host));
     }
 
-    private boolean closeLargest() {
-        Connection largest = null;
+    /** Closes the oldest of the unidentified connections with the highest weight. Returns false if there is none. */
+    private boolean closeHeaviest(ToLongFunction<Connection> weight) {
+        Connection heaviest = null;
         for (Connection connection : connectionsByAddress.values()) {
-            if (!connection.member && (largest == null || connection.bytes > largest.bytes)) {
-                largest = connection;
+            if (!connection.member
+                    && (heaviest == null || weight.applyAsLong(connection) > weight.applyAsLong(heaviest))) {
+                heaviest = connection;
             }
         }
-        if (largest == null) {
+        if (heaviest == null) {
             return false;
         }
-        closeConnection(largest);
+        closeConnection(heaviest);
         return true;
     }
 
@@ -169,14 +162,10 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         connection.close();
     }
 
-    private void forget(Connection connection) {
+    private synchronized void forget(Connection connection) {
         if (connectionsByAddress.remove(connection.address, connection) && !connection.member) {
             unidentifiedBytesTotal -= connection.bytes;
         }
-    }
-
-    private synchronized void closed(Connection connection) {
-        forget(connection);
     }
 
     private synchronized void received(Connection connection, int bytes) {
@@ -190,7 +179,7 @@ public final class ConnectionLimiter extends ChannelInboundHandlerAdapter {
         }
         boolean less = true;
         while (less && unidentifiedBytesTotal > limits.unidentifiedBytesTotal()) {
-            less = closeLargest();
+            less = closeHeaviest(each -> each.bytes);
         }
     }
 

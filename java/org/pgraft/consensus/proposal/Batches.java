@@ -1,7 +1,6 @@
 package org.pgraft.consensus.proposal;
 
 import java.util.List;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.pgraft.node.runtime.AppliedIndex;
@@ -29,28 +28,6 @@ public record Batches(
         RequestCounters requestCounters,
         Latencies latencies,
         AtomicLong sequence) {
-    /** Starts with batch 1. */
-    public Batches(
-            int node,
-            long start,
-            AppliedIndex applied,
-            BootClock clock,
-            LongSupplier wallMillis,
-            ScheduledExecutorService thread,
-            RequestCounters requestCounters,
-            Latencies latencies) {
-        this(
-                node,
-                start,
-                applied,
-                clock,
-                wallMillis,
-                new EngineTasks(thread),
-                requestCounters,
-                latencies,
-                new AtomicLong());
-    }
-
     /** Proposes a new batch. Called on the thread. */
     void propose(List<PendingProposal> writes, ProposalQueue.Leader leader, InFlightBatch.Listener listener) {
         new InFlightBatch(this, sequence.incrementAndGet(), writes, leader, listener).propose();

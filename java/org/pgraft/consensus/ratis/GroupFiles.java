@@ -147,8 +147,7 @@ public final class GroupFiles implements GroupStorage {
 
     private static LogEntryProto configuration(List<Member> members, List<Member> learners, LogPosition at) {
         final RaftConfigurationProto.Builder configuration = RaftConfigurationProto.newBuilder();
-        members.forEach(member -> configuration.addPeers(
-                RatisPeers.peer(member.node(), member.address()).getRaftPeerProto()));
+        RatisPeers.peers(members).forEach(member -> configuration.addPeers(member.getRaftPeerProto()));
         RatisPeers.peers(learners).forEach(learner -> configuration.addListeners(learner.getRaftPeerProto()));
         return LogEntryProto.newBuilder()
                 .setTerm(at.term())

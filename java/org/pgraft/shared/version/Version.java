@@ -9,7 +9,7 @@ import java.io.IOException;
  *
  * @param number 100 times the major number, plus the minor number; log entries and the store contain this form
  */
-public record Version(int number) implements Comparable<Version> {
+public record Version(int number) {
     private static final int MINORS = 100;
 
     /** The first version. An empty store has it. */
@@ -61,11 +61,6 @@ public record Version(int number) implements Comparable<Version> {
             throw new LaterVersionException(what + " needs pgraft " + this);
         }
         return this;
-    }
-
-    @Override
-    public int compareTo(Version other) {
-        return Integer.compare(number, other.number);
     }
 
     @Override

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.pgraft.consensus.group.RaftGroup;
 import org.pgraft.consensus.lease.LeaderLease;
@@ -18,6 +19,7 @@ import org.pgraft.consensus.proposal.ProposalQueue;
 import org.pgraft.node.protocol.Request;
 import org.pgraft.node.runtime.AppliedIndex;
 import org.pgraft.node.runtime.BootClock;
+import org.pgraft.node.runtime.EngineTasks;
 import org.pgraft.node.runtime.RequestCounters;
 import org.pgraft.node.settings.Settings;
 import org.pgraft.store.Store;
@@ -59,9 +61,10 @@ record LeaderAccess(
                 applied,
                 clock,
                 System::currentTimeMillis,
-                raft.logThread(),
+                new EngineTasks(raft.logThread()),
                 requestCounters,
-                parts.latencies());
+                parts.latencies(),
+                new AtomicLong());
         final InternalProposals internal = new InternalProposals(batches, raft, threads.routing());
         final LeaseVoter voter = new LeaseVoter(clock);
         final LogStall stall = new LogStall(settings.fsyncTimeoutMillis(), settings.hangTimeoutMillis());

@@ -118,7 +118,7 @@ public final class ConfigurationFile {
     private static void requireCopy(Path file, LogEntryProto entry) throws IOException {
         final LogEntryProto copy;
         try {
-            copy = LogEntryProto.parseFrom(LastGoodCopy.read(file));
+            copy = LogEntryProto.parseFrom(DurableFile.read(LastGoodCopy.of(file)));
         } catch (InvalidProtocolBufferException e) {
             // The copy is corrupted. The next change of the configuration replaces it.
             return;

@@ -49,12 +49,6 @@ public final class LastGoodCopy {
         }
     }
 
-    /** The content of the copy; empty if there is none. */
-    static byte[] read(Path file) throws IOException {
-        final Path copy = of(file);
-        return Files.exists(copy) ? Files.readAllBytes(copy) : new byte[0];
-    }
-
     /** Path of the copy. */
     static Path of(Path file) {
         return file.resolveSibling(file.getFileName() + ".kept");

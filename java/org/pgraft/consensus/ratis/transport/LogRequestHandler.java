@@ -131,7 +131,7 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
         if (!info.isFollower() && !info.isListener()) {
             follow(request);
         }
-        return transport.deliver(request);
+        return server.appendEntriesAsync(request);
     }
 
     /**

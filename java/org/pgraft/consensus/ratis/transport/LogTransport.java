@@ -1,13 +1,11 @@
 package org.pgraft.consensus.ratis.transport;
 
-import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.SocketAddress;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
@@ -174,11 +172,6 @@ public final class LogTransport implements AutoCloseable {
 
     static boolean isShort(AppendEntriesReplyProto response) {
         return response.getServerReply().getRequestorId().isEmpty();
-    }
-
-    /** Passes a message of a leader to Ratis. Called on the event loop. */
-    CompletableFuture<AppendEntriesReplyProto> deliver(AppendEntriesRequestProto message) throws IOException {
-        return server.appendEntriesAsync(message);
     }
 
     /**

@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.pgraft.consensus.group.ProposalResult;
 import org.pgraft.node.protocol.Batch;
@@ -18,6 +19,7 @@ import org.pgraft.node.protocol.Request;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.AppliedIndex;
+import org.pgraft.node.runtime.EngineTasks;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.runtime.ManualScheduler;
 import org.pgraft.node.runtime.RequestCounters;
@@ -33,8 +35,16 @@ class ProposalQueueTest {
     private final List<CompletableFuture<ProposalResult>> attempts = new ArrayList<>();
     private long now = 1000 * MS;
 
-    private final Batches batches =
-            new Batches(1, 5, applied, () -> now, () -> 0, thread, requestCounters, new Latencies());
+    private final Batches batches = new Batches(
+            1,
+            5,
+            applied,
+            () -> now,
+            () -> 0,
+            new EngineTasks(thread),
+            requestCounters,
+            new Latencies(),
+            new AtomicLong());
 
     private final ProposalQueue queue = new ProposalQueue(batches, (batch, timeout) -> {
         proposed.add(batch);
