@@ -1,9 +1,10 @@
 package org.pgraft.worker.http;
 
 import java.util.LinkedHashMap;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import org.pgraft.database.health.status.ServerHealth;
+import org.pgraft.database.health.status.ServerHealth.Use;
 
 /**
  * The state of a node, for health checks. With failover, load balancers look for the PostgreSQL primary and its
@@ -24,45 +25,9 @@ public record Health(
         boolean holdsLease,
         long term,
         boolean accepting,
-        Optional<Server> server) {
+        Optional<ServerHealth> server) {
     /** A limit that every standby meets, even if its lag is unknown. */
     static final long ANY_LAG = Long.MAX_VALUE;
-
-    /** The role of a PostgreSQL server, with Patroni's names. */
-    public enum Role {
-        PRIMARY,
-        REPLICA,
-        /** Clients can neither write nor read, for example because its data is being replaced. */
-        NONE
-    }
-
-    /**
-     * A PostgreSQL server with failover.
-     *
-     * @param state what it does, in one word
-     * @param synchronous whether commits may wait for this standby
-     * @param lagBytes how far it is behind the primary; negative if unknown
-     */
-    public record Server(Role role, String state, boolean synchronous, long lagBytes) {
-        private boolean isBehind(long maximumLag) {
-            return role == Role.REPLICA && maximumLag != ANY_LAG && (lagBytes < 0 || lagBytes > maximumLag);
-        }
-    }
-
-    /** Returns the health for a load balancer that does not use standbys with a higher lag, in bytes. */
-    Health withMaximumLag(long maximumLag) {
-        return new Health(
-                node,
-                participates,
-                storeOpen,
-                leader,
-                holdsLease,
-                term,
-                accepting,
-                server.map(known -> known.isBehind(maximumLag)
-                        ? new Server(Role.NONE, known.state(), false, known.lagBytes())
-                        : known));
-    }
 
     /** Whether clients can connect, and their sessions can read and write keys, as far as the node knows. */
     boolean isReady() {
@@ -84,44 +49,47 @@ public record Health(
      * other server does either, and its sessions still work.
      */
     boolean isPrimary() {
-        return has(Role.PRIMARY);
+        return server.filter(known -> known.use() == Use.WRITES).isPresent();
     }
 
     /**
      * Whether clients can read from a standby here. Without failover: whether the node is ready but is not the leader.
+     *
+     * @param maximumLag the highest lag that the load balancer accepts for a standby, in bytes
      */
-    boolean isReplica() {
-        return server.isPresent() ? accepting && has(Role.REPLICA) : isReady() && !holdsLease;
+    boolean isReplica(long maximumLag) {
+        return server.map(known -> accepting && known.use() == Use.READS && !isBehind(known.lagBytes(), maximumLag))
+                .orElse(isReady() && !holdsLease);
+    }
+
+    private static boolean isBehind(long lagBytes, long maximumLag) {
+        return maximumLag != ANY_LAG && (lagBytes < 0 || lagBytes > maximumLag);
     }
 
     /** Whether clients can read from PostgreSQL here. Without failover: whether the node is ready. */
-    boolean isReadable() {
-        return server.isPresent() ? isPrimary() || isReplica() : isReady();
+    boolean isReadable(long maximumLag) {
+        return server.isPresent() ? isPrimary() || isReplica(maximumLag) : isReady();
     }
 
     /** Whether clients can read from a synchronous standby here. */
-    boolean isSynchronous() {
-        return isReplica() && server.filter(Server::synchronous).isPresent();
+    boolean isSynchronous(long maximumLag) {
+        return isReplica(maximumLag) && server.filter(ServerHealth::synchronous).isPresent();
     }
 
     /** Whether clients can read from an asynchronous standby here. */
-    boolean isAsynchronous() {
-        return isReplica() && server.filter(standby -> !standby.synchronous()).isPresent();
+    boolean isAsynchronous(long maximumLag) {
+        return server.isPresent() && isReplica(maximumLag) && !isSynchronous(maximumLag);
     }
 
-    private boolean has(Role role) {
-        return server.filter(known -> known.role() == role).isPresent();
-    }
-
-    /** Details for people. Load balancers use the HTTP status only. */
+    /** Details for people, with Patroni's names of the roles. Load balancers use the HTTP status only. */
     String toJson() {
         final Map<String, Object> fields = new LinkedHashMap<>();
         fields.put("node_id", node);
         if (server.isPresent()) {
-            final Server known = server.get();
-            fields.put("role", known.role().name().toLowerCase(Locale.ROOT));
-            fields.put("state", known.state());
-            if (known.role() == Role.REPLICA) {
+            final ServerHealth known = server.get();
+            fields.put("role", isPrimary() ? "primary" : known.use() == Use.READS ? "replica" : "none");
+            fields.put("state", known.state().word());
+            if (known.use() == Use.READS) {
                 fields.put("synchronous", known.synchronous());
                 fields.put("lag_bytes", known.lagBytes() < 0 ? null : known.lagBytes());
             }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.BiPredicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -34,28 +34,28 @@ final class HealthPages {
     private static final long INVALID = -2;
 
     private final Supplier<Health> health;
-    private final Map<String, Predicate<Health>> checks = new HashMap<>();
+    private final Map<String, BiPredicate<Health, Long>> checks = new HashMap<>();
 
     HealthPages(Supplier<Health> health) {
         this.health = health;
         // Any response means that the worker is alive.
-        add(now -> true, "/live", "/liveness");
-        add(Health::isHealthy, "/health");
-        add(Health::isReady, "/ready");
-        add(Health::isLeader, "/leader");
-        add(Health::isPrimary, "/", "/primary", "/read-write", "/master");
+        add((now, lag) -> true, "/live", "/liveness");
+        add((now, lag) -> now.isHealthy(), "/health");
+        add((now, lag) -> now.isReady(), "/ready");
+        add((now, lag) -> now.isLeader(), "/leader");
+        add((now, lag) -> now.isPrimary(), "/", "/primary", "/read-write", "/master");
         add(Health::isReplica, "/replica");
         add(Health::isReadable, "/read-only", "/readiness");
         add(Health::isSynchronous, "/synchronous", "/sync", "/quorum");
         add(Health::isAsynchronous, "/asynchronous", "/async");
         add(
-                now -> now.isPrimary() || now.isSynchronous(),
+                (now, lag) -> now.isPrimary() || now.isSynchronous(lag),
                 "/read-only-sync",
                 "/read-only-synchronous",
                 "/read-only-quorum");
     }
 
-    private void add(Predicate<Health> good, String... paths) {
+    private void add(BiPredicate<Health, Long> good, String... paths) {
         for (String path : paths) {
             checks.put(path, good);
         }
@@ -66,7 +66,7 @@ final class HealthPages {
         if (!METHODS.contains(request.method())) {
             return PageResponse.of(PageResponse.METHOD_NOT_ALLOWED).with("Allow", ALLOWED);
         }
-        final Predicate<Health> good = checks.get(request.path());
+        final BiPredicate<Health, Long> good = checks.get(request.path());
         if (good == null) {
             return PageResponse.of(PageResponse.NOT_FOUND);
         }
@@ -77,7 +77,7 @@ final class HealthPages {
         final Health now = health.get();
         // The primary has no tags either. Only the pages that look for a primary ignore them.
         final boolean lacksTag = maximumLag == NO_STANDBY && request.path().startsWith("/read-only");
-        final boolean passes = !lacksTag && good.test(now.withMaximumLag(maximumLag));
+        final boolean passes = !lacksTag && good.test(now, maximumLag);
         final int status = passes ? PageResponse.OK : PageResponse.UNAVAILABLE;
         return request.method().equals("OPTIONS")
                 ? PageResponse.of(status).with("Allow", ALLOWED)

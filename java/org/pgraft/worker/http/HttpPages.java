@@ -159,16 +159,7 @@ public final class HttpPages implements AutoCloseable {
                 status.term(),
                 sharedStatus.acceptsConnections(now)
                         && server.map(ServerHealth::usable).orElse(true),
-                server.map(HttpPages::server));
-    }
-
-    private static Health.Server server(ServerHealth server) {
-        final Health.Role role = switch (server.use()) {
-            case WRITES -> Health.Role.PRIMARY;
-            case READS -> Health.Role.REPLICA;
-            case NONE -> Health.Role.NONE;
-        };
-        return new Health.Server(role, server.state().word(), server.synchronous(), server.lagBytes());
+                server);
     }
 
     @Override

@@ -28,9 +28,12 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.pgraft.database.health.status.ServerHealth;
+import org.pgraft.database.health.status.ServerHealth.Use;
 import org.pgraft.node.runtime.Latencies;
 import org.pgraft.node.tls.HttpsCertificate;
 import org.pgraft.node.tls.TestAuthority;
+import org.pgraft.shared.health.ServerState;
 
 /** The metrics page, the health check pages and the status page. */
 class MetricsServerTest {
@@ -138,16 +141,16 @@ class MetricsServerTest {
             final Set<String> orPrimary = Set.of("/read-only-sync", "/read-only-synchronous", "/read-only-quorum");
             final Set<String> running = Set.of("/health", "/live", "/liveness", "/ready");
 
-            health = postgres(Health.Role.PRIMARY, false, 0);
+            health = postgres(Use.WRITES, false, 0);
             assertEquals(union(primary, anyRole, orPrimary, running), passed(server));
-            health = postgres(Health.Role.REPLICA, true, 0);
+            health = postgres(Use.READS, true, 0);
             assertEquals(
                     union(Set.of("/replica", "/synchronous", "/sync", "/quorum"), anyRole, orPrimary, running),
                     passed(server),
                     "the Raft leader can be a standby");
-            health = postgres(Health.Role.REPLICA, false, 0);
+            health = postgres(Use.READS, false, 0);
             assertEquals(union(Set.of("/replica", "/asynchronous", "/async"), anyRole, running), passed(server));
-            health = postgres(Health.Role.NONE, false, -1);
+            health = postgres(Use.NONE, false, -1);
             assertEquals(running, passed(server));
             health = new Health(1, true, true, 1, true, 7, false, health.server());
             assertEquals(Set.of("/live", "/liveness"), passed(server), "PostgreSQL accepts no connections");
@@ -159,7 +162,7 @@ class MetricsServerTest {
     @Test
     void when_a_load_balancer_limits_the_lag_then_only_standbys_above_it_fail() throws Exception {
         try (MetricsServer server = server(open(new InetSocketAddress("127.0.0.1", 0)))) {
-            health = postgres(Health.Role.REPLICA, false, 1 << 20);
+            health = postgres(Use.READS, false, 1 << 20);
             for (String enough : List.of("1048576", "1024kB", "1MB", "1mb", "1M", "0.5GB", "99999999TB")) {
                 assertEquals(
                         200, ask(server, "OPTIONS", "/replica?lag=" + enough).statusCode(), enough);
@@ -167,6 +170,7 @@ class MetricsServerTest {
             assertEquals(503, ask(server, "OPTIONS", "/replica?lag=1048575").statusCode());
             assertEquals(503, ask(server, "OPTIONS", "/async?x=y&lag=1023kB").statusCode());
             assertEquals(503, ask(server, "OPTIONS", "/read-only?lag=0").statusCode());
+            assertEquals(200, ask(server, "OPTIONS", "/health?lag=0").statusCode());
             assertEquals(400, ask(server, "OPTIONS", "/replica?lag=low").statusCode());
             assertEquals(503, ask(server, "OPTIONS", "/replica?tag_zone=a").statusCode(), "there are no tags");
             assertEquals(
@@ -174,10 +178,10 @@ class MetricsServerTest {
                             + " \"lag_bytes\": 1048576, \"accepts_connections\": true}\n",
                     ask(server, "GET", "/replica?lag=1").body());
 
-            health = postgres(Health.Role.REPLICA, false, -1);
+            health = postgres(Use.READS, false, -1);
             assertEquals(200, ask(server, "GET", "/replica").statusCode());
             assertEquals(503, ask(server, "GET", "/replica?lag=1GB").statusCode(), "the lag is unknown");
-            health = postgres(Health.Role.PRIMARY, false, 0);
+            health = postgres(Use.WRITES, false, 0);
             assertEquals(200, ask(server, "GET", "/read-only?lag=0").statusCode());
             assertEquals(200, ask(server, "GET", "/?tag_zone=a").statusCode());
             assertEquals(
@@ -186,16 +190,10 @@ class MetricsServerTest {
     }
 
     /** The Raft leader, with failover. */
-    private static Health postgres(Health.Role role, boolean synchronous, long lagBytes) {
-        return new Health(
-                1,
-                true,
-                true,
-                1,
-                true,
-                7,
-                true,
-                Optional.of(new Health.Server(role, "streaming", synchronous, lagBytes)));
+    private static Health postgres(Use use, boolean synchronous, long lagBytes) {
+        final ServerHealth server = new ServerHealth(
+                true, ServerState.STREAMING, use, synchronous, 1, lagBytes, -1, false, Optional.empty());
+        return new Health(1, true, true, 1, true, 7, true, Optional.of(server));
     }
 
     @SafeVarargs
