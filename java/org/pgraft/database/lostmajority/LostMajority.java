@@ -1,5 +1,7 @@
 package org.pgraft.database.lostmajority;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -34,7 +36,6 @@ import org.pgraft.node.protocol.Messages;
 import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.Responses;
-import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.runtime.BootClock;
 import org.pgraft.node.runtime.DataDirectory;
 import org.pgraft.node.runtime.EngineThreads;
@@ -416,9 +417,5 @@ public final class LostMajority {
         if (!identity.enter(generation)) {
             throw refused("another recovery is in progress", "", REPEAT);
         }
-    }
-
-    private static PgraftException refused(String message, String detail, String hint) {
-        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
     }
 }

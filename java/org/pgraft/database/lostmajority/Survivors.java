@@ -1,5 +1,7 @@
 package org.pgraft.database.lostmajority;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -15,7 +17,6 @@ import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.node.protocol.NamedRow;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /**
@@ -54,8 +55,7 @@ public record Survivors(
                         .thenComparing(Survivor::wal)
                         .thenComparing(LOG)
                         .thenComparing(each -> -each.node()))
-                .orElseThrow(() -> new PgraftException(
-                        SqlState.WRONG_STATE,
+                .orElseThrow(() -> refused(
                         "no survivor can become the primary",
                         found.values().stream()
                                 .map(each -> "Server \"" + names.apply(each.node()) + "\" " + each.obstacle() + ".")
@@ -77,8 +77,7 @@ public record Survivors(
     }
 
     static PgraftException notNeeded() {
-        return new PgraftException(
-                SqlState.WRONG_STATE,
+        return refused(
                 "a majority of the members responds, so there is nothing to recover",
                 "",
                 "Run pgraft status. Replace a lost machine with pgraft join --replace=NAME, or pgraft_replace_node().");
@@ -93,8 +92,7 @@ public record Survivors(
     private void requireAllAsked() throws PgraftException {
         if (!members.containsAll(latest().members())) {
             final String name = names.apply(latest().node());
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     "this server does not know all members",
                     "Server \"" + name + "\" knows members that have joined later.",
                     "Run the command on " + name + " or on one of these members. If only a witness knows them, and"

@@ -1,5 +1,7 @@
 package org.pgraft.database.orders;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
@@ -9,7 +11,6 @@ import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.Rules;
 import org.pgraft.database.rules.ServerReport;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.SqlState;
 import org.pgraft.node.settings.FailoverSettings;
 import org.pgraft.shared.postgres.WalEnd;
 
@@ -32,8 +33,7 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
     public void check(int node, boolean force) throws PgraftException {
         final String server = "server \"" + names.apply(node) + "\"";
         if (node == state.primary() && hasPrimary() && !force) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     server + " is the primary",
                     "Without it, nobody could write until another server takes over.",
                     "Run SELECT pgraft_switchover() first. If the primary cannot hand over, stop it, or run SELECT"
@@ -41,16 +41,14 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
         }
         checkRollback(node);
         if (state.epoch() == 0 && !force && mayHaveOwnData(node)) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     server + " may have data that no other server has",
                     "There has not been a primary yet. The cluster would start without this data.",
                     "Start all members, and wait for a primary. To give up the data, run SELECT pgraft_remove_node("
                             + node + ", force => true).");
         }
         if (mayHaveCommits(node) && !haveAllCommits(copiesExcept(node))) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     server + " may have commits that no other server has",
                     "After its removal, the cluster could not get them back.",
                     remedy(node));
@@ -71,8 +69,7 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
                 .findFirst()
                 .map(names::apply);
         if (silent.isPresent()) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     "server \"" + silent.get() + "\" does not respond, and would miss the removal of " + server,
                     "It could later follow a recovery of the removed server, and then fence this cluster.",
                     "Start " + silent.get() + ", or remove it first.");
@@ -90,8 +87,7 @@ public record MemberRemoval(Rules rules, FailoverState state, Cluster cluster, I
     /** Fails if the data of a member is needed for the rollback of an upgrade. */
     void checkRollback(int node) throws PgraftException {
         if (node == state.origin().kept() && cluster.members().contains(node)) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     "server \"" + names.apply(node) + "\" keeps the old release",
                     "No other server has the data from before the upgrade.",
                     "To give up the rollback, run pgraft upgrade --finish first.");

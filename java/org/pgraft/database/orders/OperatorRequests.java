@@ -1,5 +1,7 @@
 package org.pgraft.database.orders;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -504,9 +506,5 @@ public record OperatorRequests(
 
     private static String sentence(String text) {
         return text.isEmpty() ? "" : Character.toUpperCase(text.charAt(0)) + text.substring(1) + ".";
-    }
-
-    private static PgraftException refused(String message, String detail, String hint) {
-        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
     }
 }

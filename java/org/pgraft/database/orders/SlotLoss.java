@@ -1,5 +1,7 @@
 package org.pgraft.database.orders;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.util.List;
 import java.util.Set;
 import org.pgraft.database.health.requirements.LogicalSlots;
@@ -47,8 +49,7 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
     private void requireCopyable() throws PgraftException {
         final LogicalSlots slots = primary.slots();
         if (!accepted && slots.local() > 0) {
-            throw new PgraftException(
-                    SqlState.WRONG_STATE,
+            throw refused(
                     "the next primary would lack replication slot \"" + slots.firstLocal() + "\""
                             + (slots.local() > 1 ? " and " + (slots.local() - 1) + " more" : ""),
                     "Standbys copy only logical slots with the option failover, on PostgreSQL 17 and newer.",
@@ -78,8 +79,7 @@ public record SlotLoss(ServerReport primary, String command, boolean accepted) {
     }
 
     private PgraftException notCopied(String message) {
-        return new PgraftException(
-                SqlState.WRONG_STATE,
+        return refused(
                 message,
                 "The primary has logical slots with the option failover.",
                 hint("Set wal_level = logical, remove your own values of hot_standby_feedback and"

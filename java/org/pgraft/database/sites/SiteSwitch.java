@@ -1,5 +1,7 @@
 package org.pgraft.database.sites;
 
+import static org.pgraft.node.protocol.PgraftException.refused;
+
 import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
@@ -208,9 +210,5 @@ public record SiteSwitch(
     /** An election timeout that gives this lease, with a margin. */
     private long electionSeconds(long leaseMillis) {
         return Math.max(limits.electionMillis(), 4 * leaseMillis) / 1000 + 1;
-    }
-
-    private static PgraftException refused(String message, String detail, String hint) {
-        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
     }
 }

@@ -25,6 +25,11 @@ public final class PgraftException extends Exception {
         return failure;
     }
 
+    /** The state of the node or of the cluster does not allow the request. */
+    public static PgraftException refused(String message, String detail, String hint) {
+        return new PgraftException(SqlState.WRONG_STATE, message, detail, hint);
+    }
+
     /** The error for bytes that cannot be decoded. */
     public static PgraftException malformed(String what) {
         return new PgraftException(

@@ -54,12 +54,13 @@ public final class Errors {
     }
 
     public static Failure outcomeUnknown() {
-        return new Failure(
-                SqlState.OUTCOME_UNKNOWN,
-                "the outcome of the request is unknown",
+        return unknown(
                 "The request was sent to the cluster, but no response arrived in time. It may have been applied, or"
-                        + " may still be applied.",
-                HINT_OF_SESSION);
+                        + " may still be applied.");
+    }
+
+    private static Failure unknown(String detail) {
+        return new Failure(SqlState.OUTCOME_UNKNOWN, "the outcome of the request is unknown", detail, HINT_OF_SESSION);
     }
 
     /** A change of the membership or of the leader that no leader started. */
@@ -83,11 +84,7 @@ public final class Errors {
 
     /** An order of an operator about failover that was sent to the leader. */
     public static Failure orderOutcomeUnknown() {
-        return new Failure(
-                SqlState.OUTCOME_UNKNOWN,
-                "the outcome of the request is unknown",
-                "The leader changed or did not respond in time. The request may have been recorded.",
-                HINT_OF_SESSION);
+        return unknown("The leader changed or did not respond in time. The request may have been recorded.");
     }
 
     /**
@@ -134,11 +131,7 @@ public final class Errors {
 
     /** An unexpected exception ended the request. */
     public static Failure requestFailed() {
-        return new Failure(
-                SqlState.OUTCOME_UNKNOWN,
-                "the outcome of the request is unknown",
-                "The engine failed while it processed the request. The request may have been applied.",
-                HINT_OF_SESSION);
+        return unknown("The engine failed while it processed the request. The request may have been applied.");
     }
 
     /**
