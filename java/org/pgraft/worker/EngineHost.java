@@ -131,7 +131,7 @@ final class EngineHost {
     }
 
     void boot(List<String> lines) {
-        ServerLog.instance().open(server, LogLevel.WARNING);
+        ServerLog.open(server, LogLevel.WARNING);
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> crashed("thread " + thread.getName(), thrown));
         final Credentials credentials;
         try {
@@ -144,7 +144,7 @@ final class EngineHost {
             rejectSettings(e.getMessage(), e.hint());
             return;
         }
-        ServerLog.instance().setThreshold(settings.logLevel());
+        ServerLog.setThreshold(settings.logLevel());
         if (settings.isUnreachable()) {
             LOG.warn(unreachable());
         }
@@ -365,7 +365,7 @@ final class EngineHost {
     private ByteBuffer setDebug(ByteBuffer request) {
         try {
             final boolean enabled = ((AdminRequest.SetDebug) Requests.decode(request)).enabled();
-            ServerLog.instance().setThreshold(enabled ? LogLevel.DEBUG : settings.logLevel());
+            ServerLog.setThreshold(enabled ? LogLevel.DEBUG : settings.logLevel());
             return Responses.success();
         } catch (PgraftException e) {
             return Responses.error(e.failure());
@@ -454,7 +454,7 @@ final class EngineHost {
             rejected("no setting was applied: " + sentence(e.getMessage(), e.hint()));
             return;
         }
-        ServerLog.instance().setThreshold(settings.logLevel());
+        ServerLog.setThreshold(settings.logLevel());
         roles.reload(settings);
         failover.queries().doctor().reloaded();
         certificates.read(settings);

@@ -15,11 +15,10 @@ import org.slf4j.bridge.SLF4JBridgeHandler;
  * <p>A library may catch and log an error of the virtual machine and then no longer work. So such errors are also
  * passed to the handler for uncaught exceptions.
  *
- * <p>Thread-safe. There is one instance per process, because SLF4J loads its provider by name. Nothing is logged before
+ * <p>Thread-safe. The state is static, because SLF4J loads its provider by name. Nothing is logged before
  * {@link #open}.
  */
 final class ServerLog {
-    private static final ServerLog INSTANCE = new ServerLog();
     private static final String OWN = "org.pgraft.";
 
     /** Its callers log the same errors with more detail. */
@@ -27,17 +26,13 @@ final class ServerLog {
 
     private static final int CAUSES_MAX = 5;
 
-    private volatile ServerCalls server;
-    private volatile LogLevel threshold = LogLevel.WARNING;
+    private static volatile ServerCalls server;
+    private static volatile LogLevel threshold = LogLevel.WARNING;
 
     private ServerLog() {}
 
-    static ServerLog instance() {
-        return INSTANCE;
-    }
-
     /** Starts logging, including messages that libraries send to {@code java.util.logging}. */
-    void open(ServerCalls to, LogLevel level) {
+    static void open(ServerCalls to, LogLevel level) {
         threshold = level;
         server = to;
         LogManager.getLogManager().getLogger("").setLevel(Level.WARNING);
@@ -45,12 +40,12 @@ final class ServerLog {
         SLF4JBridgeHandler.install();
     }
 
-    void setThreshold(LogLevel level) {
+    static void setThreshold(LogLevel level) {
         threshold = level;
     }
 
     /** Whether a message of this logger and level is logged. */
-    boolean isWanted(String logger, LogLevel level) {
+    static boolean isWanted(String logger, LogLevel level) {
         if (server == null) {
             return false;
         }
@@ -61,7 +56,7 @@ final class ServerLog {
         return level.ordinal() - handicap >= threshold.ordinal() || level == LogLevel.ERROR;
     }
 
-    void log(String logger, LogLevel level, String message, Throwable thrown) {
+    static void log(String logger, LogLevel level, String message, Throwable thrown) {
         final StringBuilder line = new StringBuilder();
         if (!logger.startsWith(OWN)) {
             line.append(logger, logger.lastIndexOf('.') + 1, logger.length()).append(": ");
@@ -85,7 +80,7 @@ final class ServerLog {
         }
     }
 
-    private void appendCauses(StringBuilder line, Throwable thrown) {
+    private static void appendCauses(StringBuilder line, Throwable thrown) {
         int count = 0;
         for (Throwable cause = thrown; cause != null && count < CAUSES_MAX; cause = cause.getCause()) {
             line.append(count == 0 ? ": " : "; caused by ").append(cause);

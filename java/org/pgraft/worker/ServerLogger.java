@@ -21,22 +21,22 @@ final class ServerLogger extends LegacyAbstractLogger {
 
     @Override
     public boolean isDebugEnabled() {
-        return ServerLog.instance().isWanted(name, LogLevel.DEBUG);
+        return ServerLog.isWanted(name, LogLevel.DEBUG);
     }
 
     @Override
     public boolean isInfoEnabled() {
-        return ServerLog.instance().isWanted(name, LogLevel.INFO);
+        return ServerLog.isWanted(name, LogLevel.INFO);
     }
 
     @Override
     public boolean isWarnEnabled() {
-        return ServerLog.instance().isWanted(name, LogLevel.WARNING);
+        return ServerLog.isWanted(name, LogLevel.WARNING);
     }
 
     @Override
     public boolean isErrorEnabled() {
-        return ServerLog.instance().isWanted(name, LogLevel.ERROR);
+        return ServerLog.isWanted(name, LogLevel.ERROR);
     }
 
     @Override
@@ -47,7 +47,7 @@ final class ServerLogger extends LegacyAbstractLogger {
     @Override
     protected void handleNormalizedLoggingCall(
             Level level, Marker marker, String pattern, Object[] arguments, Throwable thrown) {
-        ServerLog.instance().log(name, levelOf(level), MessageFormatter.basicArrayFormat(pattern, arguments), thrown);
+        ServerLog.log(name, levelOf(level), MessageFormatter.basicArrayFormat(pattern, arguments), thrown);
     }
 
     private static LogLevel levelOf(Level level) {

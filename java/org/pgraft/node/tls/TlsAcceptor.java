@@ -3,18 +3,20 @@ package org.pgraft.node.tls;
 import java.net.SocketAddress;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
-import org.apache.ratis.thirdparty.io.netty.buffer.ByteBufAllocator;
 import org.apache.ratis.thirdparty.io.netty.channel.Channel;
+import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandler;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelHandlerContext;
 import org.apache.ratis.thirdparty.io.netty.channel.ChannelInboundHandlerAdapter;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.OptionalSslHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandler;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslHandshakeCompletionEvent;
+import org.pgraft.node.runtime.EngineThreads;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,12 +46,9 @@ public final class TlsAcceptor {
     TlsAcceptor(Credentials credentials, Consumer<String> warnings) {
         this.credentials = credentials;
         this.warnings = warnings;
+        final ThreadFactory threads = task -> EngineThreads.daemon("pgraft-handshake", task);
         final ThreadPoolExecutor pool =
-                new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), task -> {
-                    final Thread thread = new Thread(task, "pgraft-handshake");
-                    thread.setDaemon(true);
-                    return thread;
-                });
+                new ThreadPoolExecutor(1, 1, IDLE_SECONDS, TimeUnit.SECONDS, new LinkedBlockingQueue<>(), threads);
         pool.allowCoreThreadTimeOut(true);
         this.handshakes = pool;
     }
@@ -61,16 +60,11 @@ public final class TlsAcceptor {
         if (!credentials.mode().acceptsTls()) {
             return;
         }
-        if (credentials.mode().acceptsPlaintext()) {
-            accepted.pipeline().addLast(new OptionalTls(credentials.serverContext()), new HandshakeListener());
-        } else {
-            accepted.pipeline()
-                    .addLast(handler(credentials.serverContext(), accepted.alloc()), new HandshakeListener());
-        }
-    }
-
-    private SslHandler handler(SslContext context, ByteBufAllocator buffers) {
-        return context.newHandler(buffers, handshakes);
+        final SslContext tls = credentials.serverContext();
+        final ChannelHandler handler = credentials.mode().acceptsPlaintext()
+                ? new OptionalTls(tls)
+                : tls.newHandler(accepted.alloc(), handshakes);
+        accepted.pipeline().addLast(handler, new HandshakeListener());
     }
 
     /** Replaces itself by a TLS handler if the first bytes are a TLS handshake. */
@@ -81,7 +75,7 @@ public final class TlsAcceptor {
 
         @Override
         protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext tls) {
-            return handler(tls, context.alloc());
+            return tls.newHandler(context.alloc(), handshakes);
         }
     }
 

@@ -3,13 +3,12 @@ package org.pgraft.worker.http;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.util.Base64;
-import java.util.function.Supplier;
 
 /**
  * Accepts requests with the configured bearer token (RFC 6750). Browsers cannot send one, but they ask for a user and a
  * password (RFC 7617). So the token is also accepted as the password of any user.
  *
- * <p>Thread-safe.
+ * <p>Stateless.
  */
 final class BearerToken {
     /** The response to a request that is not accepted. */
@@ -20,15 +19,10 @@ final class BearerToken {
     private static final String BEARER = "Bearer ";
     private static final String BASIC = "Basic ";
 
-    private final Supplier<String> token;
+    private BearerToken() {}
 
-    /** @param token the current token; empty to accept all requests */
-    BearerToken(Supplier<String> token) {
-        this.token = token;
-    }
-
-    boolean accepts(PageRequest request) {
-        final String wanted = token.get();
+    /** @param wanted the current token; empty to accept all requests */
+    static boolean accepts(PageRequest request, String wanted) {
         return wanted.isEmpty() || isSame(tokenIn(request.authorization()), wanted);
     }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLContext;
+import org.pgraft.node.runtime.EngineThreads;
 import org.pgraft.node.runtime.Latencies;
 
 /**
@@ -39,7 +40,7 @@ public final class MetricsServer implements AutoCloseable {
     private final CollectorRegistry registry = new CollectorRegistry();
     private final HealthPages healthPages;
     private final StatusPages statusPages;
-    private final BearerToken token;
+    private final Supplier<String> token;
     private final HttpPort port;
     private final ThreadPoolExecutor threads;
 
@@ -74,29 +75,23 @@ public final class MetricsServer implements AutoCloseable {
         new StandardExports().register(registry);
         healthPages = new HealthPages(health);
         statusPages = new StatusPages(status);
-        token = new BearerToken(access.token());
+        token = access.token();
         threads = new ThreadPoolExecutor(
                 THREADS,
                 THREADS,
                 IDLE_SECONDS,
                 TimeUnit.SECONDS,
                 new LinkedBlockingQueue<>(access.connections()),
-                MetricsServer::daemon);
+                task -> EngineThreads.daemon("pgraft-metrics", task));
         threads.allowCoreThreadTimeOut(true);
         port = new HttpPort(access.address(), access.tls(), access.connections(), this::respond);
-    }
-
-    private static Thread daemon(Runnable task) {
-        final Thread thread = new Thread(task, "pgraft-metrics");
-        thread.setDaemon(true);
-        return thread;
     }
 
     private CompletableFuture<PageResponse> respond(PageRequest request) {
         if (request.isHealthCheck()) {
             return CompletableFuture.completedFuture(healthPages.respond(request));
         }
-        if (!token.accepts(request)) {
+        if (!BearerToken.accepts(request, token.get())) {
             return CompletableFuture.completedFuture(BearerToken.CHALLENGE);
         }
         final boolean metrics = request.path().startsWith("/metrics");

@@ -3,11 +3,10 @@ package org.pgraft.worker.http;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
-import java.security.MessageDigest;
-import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
 import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
+import org.pgraft.shared.os.DurableFile;
 
 /**
  * The status page for people at {@code /status}, and its data at {@code /status.json}. The page is static. It reads the
@@ -41,12 +40,8 @@ final class StatusPages {
     private String hash(String element) {
         final int start = page.indexOf("<" + element + ">") + element.length() + 2;
         final String content = page.substring(start, page.indexOf("</" + element + ">"));
-        try {
-            final byte[] digest = MessageDigest.getInstance("SHA-256").digest(content.getBytes(StandardCharsets.UTF_8));
-            return "'sha256-" + Base64.getEncoder().encodeToString(digest) + "'";
-        } catch (NoSuchAlgorithmException e) {
-            throw new IllegalStateException("every JVM has SHA-256", e);
-        }
+        final byte[] digest = DurableFile.digest("SHA-256").digest(content.getBytes(StandardCharsets.UTF_8));
+        return "'sha256-" + Base64.getEncoder().encodeToString(digest) + "'";
     }
 
     PageResponse respond(PageRequest request) {

@@ -19,7 +19,7 @@ final class ServerLogTest {
 
     @BeforeEach
     void listen() {
-        ServerLog.instance().open(new FakeServer(), LogLevel.WARNING);
+        ServerLog.open(new FakeServer(), LogLevel.WARNING);
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> uncaught.add(thrown));
     }
 
@@ -32,17 +32,16 @@ final class ServerLogTest {
     @Test
     void when_a_library_logs_an_error_of_the_virtual_machine_then_it_is_handled_as_uncaught() {
         final Error broken = new InternalError("broken");
-        ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "Panic!", broken);
+        ServerLog.log(LIBRARY, LogLevel.ERROR, "Panic!", broken);
         assertEquals(List.of(broken), uncaught);
     }
 
     @Test
     void when_another_error_is_logged_then_it_is_only_logged() {
-        ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "failed", new IllegalStateException("closed"));
-        ServerLog.instance().log(LIBRARY, LogLevel.ERROR, "no buffer", new OutOfMemoryError("direct memory"));
-        ServerLog.instance().log(LIBRARY, LogLevel.WARNING, "tried in vain", new InternalError("no such call"));
-        ServerLog.instance()
-                .log("org.pgraft.worker.EngineHost", LogLevel.ERROR, "crashed", new InternalError("already reported"));
+        ServerLog.log(LIBRARY, LogLevel.ERROR, "failed", new IllegalStateException("closed"));
+        ServerLog.log(LIBRARY, LogLevel.ERROR, "no buffer", new OutOfMemoryError("direct memory"));
+        ServerLog.log(LIBRARY, LogLevel.WARNING, "tried in vain", new InternalError("no such call"));
+        ServerLog.log("org.pgraft.worker.EngineHost", LogLevel.ERROR, "crashed", new InternalError("already reported"));
         assertEquals(List.of(), uncaught);
     }
 }
