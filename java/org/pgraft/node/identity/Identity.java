@@ -58,11 +58,11 @@ public record Identity(
     }
 
     Identity inRun(long begun) {
-        return withOwn(predecessor, begun, member);
+        return withOwn(predecessor, begun, member, generation, version);
     }
 
     Identity asMember(Optional<UUID> replaced) {
-        return withOwn(replaced.or(() -> predecessor), run, true);
+        return withOwn(replaced.or(() -> predecessor), run, true, generation, version);
     }
 
     Identity withMembers(Map<Integer, String> current) {
@@ -70,11 +70,11 @@ public record Identity(
     }
 
     Identity in(ClusterGeneration changed) {
-        return withCluster(changed, version);
+        return withOwn(predecessor, run, member, changed, version);
     }
 
     Identity in(Version raised) {
-        return withCluster(generation, raised);
+        return withOwn(predecessor, run, member, generation, raised);
     }
 
     Identity withRemoved(Map<Integer, UUID> all) {
@@ -87,7 +87,8 @@ public record Identity(
         return withOthers(members, all, removed);
     }
 
-    private Identity withOwn(Optional<UUID> replaced, long begun, boolean joined) {
+    private Identity withOwn(
+            Optional<UUID> replaced, long begun, boolean joined, ClusterGeneration changed, Version raised) {
         return new Identity(
                 clusterId,
                 nodeId,
@@ -98,28 +99,13 @@ public record Identity(
                 members,
                 peerDirectories,
                 removed,
-                generation,
-                version);
+                changed,
+                raised);
     }
 
     private Identity withOthers(
             Map<Integer, String> current, Map<Integer, KnownDirectory> known, Map<Integer, UUID> left) {
         return new Identity(
                 clusterId, nodeId, directory, predecessor, run, member, current, known, left, generation, version);
-    }
-
-    private Identity withCluster(ClusterGeneration changed, Version raised) {
-        return new Identity(
-                clusterId,
-                nodeId,
-                directory,
-                predecessor,
-                run,
-                member,
-                members,
-                peerDirectories,
-                removed,
-                changed,
-                raised);
     }
 }

@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.atomic.LongAdder;
 import org.pgraft.node.protocol.Responses;
 import org.pgraft.node.protocol.SqlState;
+import org.pgraft.node.runtime.EngineStatus.Counters;
 
 /** Counts completed requests by outcome. Thread-safe. */
 public final class RequestCounters {
@@ -31,15 +32,8 @@ public final class RequestCounters {
         unknown.increment();
     }
 
-    public long okCount() {
-        return ok.sum();
-    }
-
-    public long failedCount() {
-        return failed.sum();
-    }
-
-    public long unknownCount() {
-        return unknown.sum();
+    /** The current counts, together with the other counters of the engine. */
+    public Counters with(long elections, long leaseRounds) {
+        return new Counters(elections, ok.sum(), failed.sum(), unknown.sum(), leaseRounds);
     }
 }

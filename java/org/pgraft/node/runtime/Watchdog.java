@@ -6,6 +6,7 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.pgraft.shared.os.BusyDisk;
@@ -81,7 +82,8 @@ public final class Watchdog {
 
     /** Adds a check that a counter advances until it reaches another one. */
     public void addProgress(String message, LongSupplier done, LongSupplier due) {
-        add(message, new Progress(done, due));
+        final AtomicLong seen = new AtomicLong(Long.MIN_VALUE);
+        add(message, () -> seen.getAndSet(done.getAsLong()) != seen.get() || seen.get() >= due.getAsLong());
     }
 
     /** The messages of the overdue checks; empty if there are none. */
@@ -130,24 +132,6 @@ public final class Watchdog {
                 }
             }
             return true;
-        }
-    }
-
-    private static final class Progress implements BooleanSupplier {
-        private final LongSupplier done;
-        private final LongSupplier due;
-        private long seen = Long.MIN_VALUE;
-
-        Progress(LongSupplier done, LongSupplier due) {
-            this.done = done;
-            this.due = due;
-        }
-
-        @Override
-        public boolean getAsBoolean() {
-            final long before = seen;
-            seen = done.getAsLong();
-            return seen != before || seen >= due.getAsLong();
         }
     }
 }

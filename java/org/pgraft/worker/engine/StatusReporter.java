@@ -11,7 +11,6 @@ import org.pgraft.node.runtime.EngineStatus.Counters;
 import org.pgraft.node.runtime.EngineStatus.Phase;
 import org.pgraft.node.runtime.EngineStatus.SnapshotStatus;
 import org.pgraft.node.runtime.EngineStatus.StoreStatus;
-import org.pgraft.node.runtime.RequestCounters;
 import org.pgraft.store.MemberRecord;
 import org.pgraft.store.Store;
 import org.pgraft.store.StoreStats;
@@ -33,13 +32,9 @@ final class StatusReporter {
     }
 
     EngineStatus report(Phase phase) {
-        final RequestCounters requestCounters = replica.access.requestCounters();
-        final Counters counters = new Counters(
-                elections.get(),
-                requestCounters.okCount(),
-                requestCounters.failedCount(),
-                requestCounters.unknownCount(),
-                replica.access.lease().rounds());
+        final LeaderAccess access = replica.access;
+        final Counters counters =
+                access.requestCounters().with(elections.get(), access.lease().rounds());
         final SnapshotStatus snapshot = raft.snapshots().latest();
         final Optional<LogReader> open = raft.log();
         if (open.isEmpty()) {

@@ -147,7 +147,7 @@ class ProposalQueueTest {
 
         applied.advanceTo(10);
         assertTrue(Responses.isOk(response.join()));
-        assertEquals(1, requestCounters.okCount());
+        assertEquals(1, requestCounters.with(0, 0).requestsOk());
     }
 
     @Test
@@ -168,9 +168,9 @@ class ProposalQueueTest {
         assertFalse(longRequest.isDone());
         applied.advanceTo(11);
         assertTrue(Responses.isOk(longRequest.join()));
-        assertEquals(3, requestCounters.okCount());
+        assertEquals(3, requestCounters.with(0, 0).requestsOk());
         pass(9000);
-        assertEquals(0, requestCounters.unknownCount());
+        assertEquals(0, requestCounters.with(0, 0).requestsUnknown());
     }
 
     @Test
@@ -270,7 +270,7 @@ class ProposalQueueTest {
 
         assertEquals(
                 SqlState.OUTCOME_UNKNOWN, Responses.failure(response.join()).sqlState());
-        assertEquals(1, requestCounters.unknownCount());
+        assertEquals(1, requestCounters.with(0, 0).requestsUnknown());
     }
 
     @Test
