@@ -27,7 +27,6 @@ import org.pgraft.database.rules.ServerReport;
 import org.pgraft.database.sites.VoteDecision;
 import org.pgraft.node.protocol.FailoverRequest;
 import org.pgraft.node.protocol.PgraftException;
-import org.pgraft.node.protocol.SqlState;
 import org.pgraft.shared.postgres.WalEnd;
 
 /** Decides whether the leader accepts the order of an operator, and chooses the servers. Immutable. */
@@ -364,6 +363,6 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
     }
 
     private static PgraftException refused(String message, String hint) {
-        return new PgraftException(SqlState.WRONG_STATE, message, "", hint);
+        return PgraftException.refused(message, "", hint);
     }
 }

@@ -5,6 +5,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.stream.Collectors;
 
 /** Describes requests for the list of log entries. Contains keys, but never values. Stateless. */
 final class Describe {
@@ -30,31 +31,20 @@ final class Describe {
     }
 
     static String txn(Request.Txn txn) {
-        final StringBuilder text = new StringBuilder();
-        text.append(txn.comparisons().size()).append(" comparisons");
-        ops(text, " then ", txn.success());
-        ops(text, " else ", txn.failure());
-        return text.toString();
+        return txn.comparisons().size() + " comparisons" + ops(" then ", txn.success()) + ops(" else ", txn.failure());
     }
 
-    private static void ops(StringBuilder text, String before, List<TxnOp> ops) {
-        if (ops.isEmpty()) {
-            return;
+    private static String ops(String before, List<TxnOp> ops) {
+        final String more = ops.size() > OPS_SHOWN ? ", and " + (ops.size() - OPS_SHOWN) + " more" : "";
+        return ops.isEmpty()
+                ? ""
+                : ops.stream().limit(OPS_SHOWN).map(Describe::op).collect(Collectors.joining(", ", before, more));
+    }
+
+    private static String op(TxnOp op) {
+        if (op instanceof Request.Range read) {
+            return "get " + range(read.keys());
         }
-        text.append(before);
-        for (int i = 0; i < Math.min(ops.size(), OPS_SHOWN); i++) {
-            final TxnOp op = ops.get(i);
-            text.append(i == 0 ? "" : ", ");
-            if (op instanceof Request.Put put) {
-                text.append("put ").append(key(put.key()));
-            } else if (op instanceof Request.Delete delete) {
-                text.append("delete ").append(range(delete.keys()));
-            } else if (op instanceof Request.Range read) {
-                text.append("get ").append(range(read.keys()));
-            }
-        }
-        if (ops.size() > OPS_SHOWN) {
-            text.append(", and ").append(ops.size() - OPS_SHOWN).append(" more");
-        }
+        return (op instanceof Request.Put ? "put " : "delete ") + ((Request) op).describe();
     }
 }

@@ -32,10 +32,11 @@ public final class PgraftException extends Exception {
 
     /** The error for bytes that cannot be decoded. */
     public static PgraftException malformed(String what) {
+        return notUnderstood(SqlState.PROTOCOL_VIOLATION, "malformed " + what);
+    }
+
+    static PgraftException notUnderstood(String sqlState, String message) {
         return new PgraftException(
-                SqlState.PROTOCOL_VIOLATION,
-                "malformed " + what,
-                "",
-                "The sender and this node may run different versions of pgraft.");
+                sqlState, message, "", "The sender and this node may run different versions of pgraft.");
     }
 }

@@ -67,11 +67,8 @@ public final class Requests {
 
     private static Op op(int code) throws PgraftException {
         if (code >= BY_CODE.length || BY_CODE[code] == null) {
-            throw new PgraftException(
-                    SqlState.NOT_SUPPORTED,
-                    "request " + code + " is not supported by this node",
-                    "",
-                    "The sender and this node may run different versions of pgraft.");
+            throw PgraftException.notUnderstood(
+                    SqlState.NOT_SUPPORTED, "request " + code + " is not supported by this node");
         }
         return BY_CODE[code];
     }

@@ -35,11 +35,8 @@ final class UnknownFields {
      */
     static <T> T refuse(T message) throws PgraftException {
         if (areIn(message)) {
-            throw new PgraftException(
-                    SqlState.NOT_SUPPORTED,
-                    "request has a field that is not supported by this node",
-                    "",
-                    "The sender and this node may run different versions of pgraft.");
+            throw PgraftException.notUnderstood(
+                    SqlState.NOT_SUPPORTED, "request has a field that is not supported by this node");
         }
         return message;
     }

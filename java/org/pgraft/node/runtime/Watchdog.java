@@ -83,7 +83,10 @@ public final class Watchdog {
     /** Adds a check that a counter advances until it reaches another one. */
     public void addProgress(String message, LongSupplier done, LongSupplier due) {
         final AtomicLong seen = new AtomicLong(Long.MIN_VALUE);
-        add(message, () -> seen.getAndSet(done.getAsLong()) != seen.get() || seen.get() >= due.getAsLong());
+        add(message, () -> {
+            final long now = done.getAsLong();
+            return seen.getAndSet(now) != now || now >= due.getAsLong();
+        });
     }
 
     /** The messages of the overdue checks; empty if there are none. */

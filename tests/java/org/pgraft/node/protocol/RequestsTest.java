@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +31,19 @@ final class RequestsTest {
         samples.keySet().forEach(request -> ops.remove(request.op()));
 
         assertEquals(Set.of(), ops, "add them to Samples");
+    }
+
+    @Test
+    void when_a_transaction_is_described_then_each_branch_shows_its_first_operations() {
+        final ByteBuffer key = ByteBuffer.wrap(new byte[] {'k'});
+        final KeyRange one = new KeyRange(key, ByteBuffer.allocate(0));
+        final List<TxnOp> few = List.of(new Request.Delete(one), new Request.Range(one, 0, 0, false, false));
+        final List<TxnOp> many = Collections.nCopies(9, new Request.Put(key, key, 0));
+
+        assertEquals("0 comparisons else delete k, get k", new Request.Txn(List.of(), List.of(), few).describe());
+        assertEquals(
+                "0 comparisons then " + "put k, ".repeat(8) + "and 1 more",
+                new Request.Txn(List.of(), many, List.of()).describe());
     }
 
     @Test
