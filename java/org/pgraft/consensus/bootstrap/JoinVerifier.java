@@ -117,10 +117,7 @@ public final class JoinVerifier {
     }
 
     private void contactMembers(boolean listening) throws EngineException {
-        final Map<Integer, String> unanswered = unanswered();
-        if (listening) {
-            unanswered.remove(self);
-        }
+        final Map<Integer, String> unanswered = unanswered(!listening);
         final boolean recording;
         synchronized (this) {
             recording = runRecorded;
@@ -212,18 +209,16 @@ public final class JoinVerifier {
 
     /** Whether all members have responded. */
     synchronized boolean isComplete() {
-        final Map<Integer, String> unanswered = unanswered();
-        unanswered.remove(self);
-        return unanswered.isEmpty();
+        return unanswered(false).isEmpty();
     }
 
-    private synchronized Map<Integer, String> unanswered() {
+    private synchronized Map<Integer, String> unanswered(boolean withSelf) {
         final Map<Integer, String> unanswered = new TreeMap<>(remembered());
         unanswered.putAll(learned);
         if (bootstraps()) {
             unanswered.putAll(declared);
         }
-        unanswered.keySet().removeAll(answered);
+        unanswered.keySet().removeIf(node -> answered.contains(node) || (node == self && !withSelf));
         return unanswered;
     }
 
@@ -233,8 +228,7 @@ public final class JoinVerifier {
             return "Wait until the other members reach this server. If it was removed from the cluster meanwhile, run"
                     + " pgraft leave --force here.";
         }
-        final Map<Integer, String> silent = unanswered();
-        silent.remove(self);
+        final Map<Integer, String> silent = unanswered(false);
         final boolean foreign = silent.keySet().removeAll(outsiders);
         return Stream.concat(
                         Stream.of(
@@ -262,8 +256,7 @@ public final class JoinVerifier {
         if (!member && initial.size() == 1) {
             return Optional.of("waits to see whether members of an existing cluster contact it");
         }
-        final Map<Integer, String> unanswered = unanswered();
-        unanswered.remove(self);
+        final Map<Integer, String> unanswered = unanswered(false);
         final String silent = unanswered.entrySet().stream()
                 .filter(other -> !outsiders.contains(other.getKey()))
                 .map(other -> describe(other.getKey()) + " at " + other.getValue()

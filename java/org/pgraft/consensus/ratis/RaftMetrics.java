@@ -46,11 +46,6 @@ public final class RaftMetrics extends MetricRegistries {
     /** Observers by the name that Ratis gives to the log. */
     private final Map<String, LongConsumer> fsyncs = new ConcurrentHashMap<>();
 
-    /** Called by the service loader. */
-    public RaftMetrics() {
-        super();
-    }
-
     /**
      * Registers an observer of the fsyncs of a member's log.
      *
