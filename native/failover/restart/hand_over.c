@@ -283,7 +283,7 @@ pgraft_hand_over_round(bool wanted)
 	}
 	else if (progress.step > last && progress.step != PGRAFT_HAND_OVER_RESTART)
 		go_back(failover, last);
-	else if (progress.step == PGRAFT_HAND_OVER_NONE && last == PGRAFT_HAND_OVER_NONE)
+	else if (last == PGRAFT_HAND_OVER_NONE && progress.step != PGRAFT_HAND_OVER_RESTART)
 		progress.state = PGRAFT_STEP_DONE;
 	while ((progress.state = check(failover, now)) == PGRAFT_STEP_DONE && progress.step < last && may_proceed)
 		begin(failover, progress.step + 1);

@@ -105,8 +105,9 @@ final class ClassArchiveTest extends ClusterTest {
         }
         List<String> unlisted =
                 all.stream().filter(name -> !listed.contains(name)).toList();
-        // Classes for errors and rare requests are not listed, to save memory.
-        assertTrue(unlisted.size() < 90, () -> "update the list with scripts/classlist; unlisted classes: " + unlisted);
+        // Classes for errors and rare requests are not listed, to save memory. A new list lacks about 90.
+        assertTrue(
+                unlisted.size() < 110, () -> "update the list with scripts/classlist; unlisted classes: " + unlisted);
     }
 
     @Test
