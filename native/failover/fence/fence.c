@@ -195,7 +195,7 @@ pgraft_fence_pass(void)
 	}
 	if (pgraft_fence_wait())
 		return;
-	/* Drivers repeat the transaction after this SQLSTATE.  The name tells it from a conflict. */
+	/* Drivers repeat the transaction after this SQLSTATE.  A conflict lacks this name. */
 	if (PGRAFT_READ(pgraft_failover()->closing) != 0)
 		ereport(ERROR,
 				(errcode(ERRCODE_T_R_SERIALIZATION_FAILURE), errmsg("this server is handing over to another server"),

@@ -21,7 +21,7 @@ public final class StartCheck {
     /** The interval after an error. An operator can correct it without changing a configuration file. */
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** After an outage, clients get all CPU time for so long, to connect again. */
+    /** After an outage, a trial waits this long, so that clients can connect first. */
     private static final long RECONNECT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
     /** After this time, a regular trial no longer waits for the end of an outage. */

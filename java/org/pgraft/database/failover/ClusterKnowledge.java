@@ -106,7 +106,7 @@ final class ClusterKnowledge {
         return true;
     }
 
-    /** Replaces the replicated state, if nobody else has changed it. */
+    /** Replaces the replicated state, unless it has changed meanwhile. */
     CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
         return group.propose(ReplaceRecord.failover(next.version(), next.encode()), timeoutNanos);
     }

@@ -232,7 +232,7 @@ public final class FailoverService {
                 .encode();
     }
 
-    /** Replaces the replicated state, if nobody else has changed it. */
+    /** Replaces the replicated state, unless it has changed meanwhile. */
     public CompletableFuture<ByteBuffer> record(FailoverState next, long timeoutNanos) {
         return known.record(next, timeoutNanos);
     }

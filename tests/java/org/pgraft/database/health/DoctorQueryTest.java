@@ -23,7 +23,7 @@ final class DoctorQueryTest {
     }
 
     @Test
-    void when_nobody_reads_the_findings_then_the_query_runs_every_ten_minutes() {
+    void when_the_findings_are_not_read_then_the_query_runs_every_ten_minutes() {
         server.results.put("postgres", new Result("", ""));
         server.run(590, now -> doctor.tick(now, NOW));
         assertEquals(List.of(), server.visited);
