@@ -8,11 +8,17 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import com.mongodb.client.model.UpdateOptions;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Set;
+import java.util.function.IntToLongFunction;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -22,8 +28,8 @@ import org.bson.BsonValue;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.pgraft.fauxdb.harness.Cost;
 import org.pgraft.fauxdb.harness.Examples;
 import org.pgraft.fauxdb.harness.Orders;
 import org.pgraft.fauxdb.harness.Programs;
@@ -33,51 +39,96 @@ import org.pgraft.fauxdb.harness.WithServer;
 /** Queries for which MongoDB uses an index read few documents, and the shortcuts do not change their results. */
 class IndexUseTest extends WithServer {
     private static final MongoDatabase SHOP = CLIENT.getDatabase("index_use");
+    private static final Path COSTS = Path.of("tests/costs.txt");
+    private static final Pattern ENTRY = Pattern.compile(" *(\\d+) +(\\d+) +(\\d+) +(\\d+) +(\\d+) +(.*)");
+    private static final Pattern NUMBERS = Pattern.compile("(\\d+)\\.\\.(\\d+)");
 
+    /** The tables are so small that ANALYZE reads all rows. So the statistics are the same in each run. */
     @BeforeAll
     static void fill() {
         Orders.create(SHOP, 5000);
+        SHOP.getCollection("people", BsonDocument.class)
+                .insertMany(
+                        IntStream.range(0, 3000).mapToObj(IndexUseTest::person).toList());
+        SHOP.runCommand(json("""
+        {createIndexes: 'people', indexes: [
+          {name: 'user', key: {user: 1}, unique: true}, {name: 'team', key: {team: 1, joined: -1}},
+          {name: 'age', key: {age: 1}}, {name: 'city', key: {'address.city': 1}}, {name: 'level', key: {level: 1}},
+          {name: 'scores', key: {scores: 1}}, {name: 'visits', key: {'log.visits': 1}},
+          {name: 'token', key: {token: 1}, partialFilterExpression: {token: {$exists: true}}}]}
+        """));
+        Cost.createMeter(POSTGRES, SHOP);
+        POSTGRES.sql("VACUUM ANALYZE index_use.orders, index_use.people");
     }
 
-    @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '"', textBlock = """
-         1 | {$expr: {$and: [{$eq: ['$_id', {$literal: 7}]}, {$ne: ['$_id', '$$REMOVE']}]}}
-         3 | {$expr: {$or: [{$eq: [1, '$n']}, {$in: ['$n', [2, 3]]}]}}
-         9 | {$expr: {$lt: [4990, '$n']}}
-         1 | {mail: 'USER7@example.com'}, collation: {locale: 'en', strength: 2}
-        11 | {mail: {$gt: 'user99'}}, collation: {locale: 'en', strength: 2}
-        10 | {'items.q': {$gte: 4990}}
-         9 | {items: {$elemMatch: {q: {$gt: 4990}}}}
-        11 | {tags: /^t499/}
-        20 | {tags: 'red'}, sort: {at: -1}, limit: 20
-         1 | {tags: 't7'}, sort: {at: -1}, limit: 2
-         1 | {'items.q': 4000}, sort: {n: 1}, limit: 5
-         6 | {$or: [{n: {$gte: 2000, $lt: 2005}}, {tags: 't7'}]}
-         3 | {rare: {$exists: true}}
-         3 | {rare: {$ne: null}}
-            4  | {$or: [{n: 8}, {rare: {$ne: null}}]}
-            0  | {tags: {$exists: false}}
-         3 | {rare: {$type: 'string'}}
-        10 | {items: {$elemMatch: {q: {$gte: 2000, $lt: 2010}}}}
-         1 | {$expr: {$eq: ['$_id', {$toInt: '7'}]}}
-         5 | {$or: [{n: {$lt: 900}}, {n: 900, _id: {$lt: 5}}]}, sort: {n: -1, _id: -1}, limit: 5
-        10 | {status: {$in: ['s1', 's2']}}, limit: 10
-         5 | {tags: 'red'}, sort: {n: -1}, limit: 5
-         1 | {tags: 'red'}, limit: 1
-        11 | {tags: /^T499/i}
-         5 | {n: {$not: {$gte: 5}}}
-        """)
-    void when_an_index_fits_then_the_query_examines_few_documents(int results, String query) {
-        BsonDocument plan =
-                SHOP.runCommand(json("{explain: {find: 'orders', filter: " + query + "}}"), BsonDocument.class);
-        BsonDocument statistics = plan.getDocument("executionStats");
-        assertEquals(results, statistics.getNumber("nReturned").intValue());
-        int examined = statistics.getNumber("totalDocsExamined").intValue();
-        assertTrue(
-                examined >= results && examined <= 100,
-                () -> plan.getDocument("queryPlanner").getDocument("winningPlan").get("plan").asArray().stream()
-                        .map(line -> line.asString().getValue())
-                        .collect(Collectors.joining("\n")));
+    private static BsonDocument person(int id) {
+        return json("""
+        {_id: %1$d, user: 'u%1$d', team: %2$d, joined: new Date(%1$d000), age: %3$d, address: {city: 'c%4$d'},
+         level: %5$s, scores: [%4$d, %6$d], log: {visits: [new Date(%6$d000)]}, %7$s: 'x%1$d'}
+        """.formatted(
+                        id,
+                        id % 10,
+                        18 + id * 7 % 60,
+                        id * 13 % 100,
+                        id % 100 == 50 ? "[1, 2]" : id % 5,
+                        id * 37 % 1000,
+                        id % 20 == 0 ? "token" : "note"));
+    }
+
+    @Test
+    void when_the_listed_queries_run_then_none_costs_much_more_than_recorded() throws IOException {
+        List<String> lines = new ArrayList<>(Files.readAllLines(COSTS));
+        List<String> worse = new ArrayList<>();
+        int queries = 0;
+        for (int i = 0; i < lines.size(); i++) {
+            if (lines.get(i).isEmpty() || lines.get(i).startsWith("#")) {
+                continue;
+            }
+            Matcher entry = ENTRY.matcher(lines.get(i));
+            assertTrue(entry.matches(), lines.get(i));
+            IntToLongFunction column = number -> Long.parseLong(entry.group(number));
+            Cost recorded = new Cost(
+                    column.applyAsLong(1),
+                    column.applyAsLong(2),
+                    column.applyAsLong(3),
+                    column.applyAsLong(4),
+                    column.applyAsLong(5));
+            String command = entry.group(6);
+            Cost cost = Cost.of(CLIENT, SHOP, json("{" + withNumbers(command) + "}"));
+            if (!cost.isWithin(recorded)) {
+                worse.add(command + ": " + cost + " instead of " + recorded);
+            }
+            lines.set(
+                    i,
+                    "%5d %5d %6d %6d %2d  %s"
+                            .formatted(cost.results(), cost.rows(), cost.buffers(), cost.calls(), cost.searches(), command));
+            queries++;
+        }
+        assertTrue(queries >= 100);
+        if (Boolean.getBoolean("rewrite")) {
+            Files.write(COSTS, lines);
+        } else {
+            assertTrue(worse.isEmpty(), () -> worse.size() + " queries differ:\n" + String.join("\n", worse));
+        }
+    }
+
+    /** Replaces 1..3 with 1, 2, 3. */
+    private static String withNumbers(String command) {
+        return NUMBERS.matcher(command)
+                .replaceAll(range -> IntStream.rangeClosed(
+                                Integer.parseInt(range.group(1)), Integer.parseInt(range.group(2)))
+                        .mapToObj(Integer::toString)
+                        .collect(Collectors.joining(", ")));
+    }
+
+    @Test
+    void when_a_query_is_explained_then_it_reports_the_returned_and_the_examined_documents() {
+        BsonDocument statistics = SHOP.runCommand(
+                        json("{explain: {find: 'orders', filter: {n: {$lt: 20}, usual: 'a note'}}}"),
+                        BsonDocument.class)
+                .getDocument("executionStats");
+        assertEquals(19, statistics.getNumber("nReturned").intValue());
+        assertEquals(20, statistics.getNumber("totalDocsExamined").intValue());
     }
 
     @ParameterizedTest
