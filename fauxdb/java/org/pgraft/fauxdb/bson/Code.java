@@ -7,6 +7,7 @@ import java.util.Arrays;
 public enum Code {
     InternalError(1),
     BadValue(2),
+    NoSuchKey(4),
     FailedToParse(9),
     Unauthorized(13),
     TypeMismatch(14),
@@ -55,6 +56,7 @@ public enum Code {
     InvalidResumeToken(260),
     ExceededTimeLimit(262),
     OperationNotSupportedInTransaction(263),
+    ClientDisconnect(279),
     ChangeStreamFatalError(280),
     ChangeStreamHistoryLost(286),
     NoQueryExecutionPlans(291),

@@ -4,29 +4,32 @@ import de.bwaldvogel.mongo.bson.Document;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.LongAdder;
-import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
+import org.pgraft.fauxdb.command.Operation.State;
 
-/** Counts the connections, bytes and commands of an instance for {@code serverStatus}. Thread-safe. */
+/**
+ * The operations in progress, and the counters of connections, bytes and commands for {@code serverStatus}.
+ * Thread-safe.
+ */
 public final class Activity {
     private static final Map<String, String> BATCHES =
             Map.of("insert", "documents", "update", "updates", "delete", "deletes");
-
-    /** The commands that wait for a thread, and those that have one. */
-    private record Load(AtomicInteger queued, AtomicInteger active) {
-        Load() {
-            this(new AtomicInteger(), new AtomicInteger());
-        }
-    }
+    private static final Set<String> READS = Set.of("find", "getMore", "aggregate", "count", "distinct");
+    private static final Set<String> WRITES = Set.of("insert", "update", "delete", "findAndModify", "findandmodify");
 
     final Latencies latencies = new Latencies();
 
     private final Map<String, LongAdder> operations = new LinkedHashMap<>();
-    private final Load readers = new Load();
-    private final Load writers = new Load();
-    private final Load others = new Load();
+    private final Set<Operation> inProgress = ConcurrentHashMap.newKeySet();
+    /** The start is random, so that an ID from another instance or from before a restart names no operation. */
+    private final AtomicInteger lastId = new AtomicInteger(ThreadLocalRandom.current().nextInt());
+
     private final AtomicInteger connections = new AtomicInteger();
     private final LongAdder created = new LongAdder();
     private final LongAdder requests = new LongAdder();
@@ -59,23 +62,21 @@ public final class Activity {
         bytesOut.add(bytes);
     }
 
-    /** A request counts as queued until the returned task starts, so the caller must run that task. */
-    public <T> Consumer<T> track(Request request, Consumer<T> execution) {
-        Load load = switch (request.name()) {
-            case "find", "getMore", "aggregate", "count", "distinct" -> readers;
-            case "insert", "update", "delete", "findAndModify", "findandmodify" -> writers;
-            default -> others;
-        };
-        load.queued.incrementAndGet();
-        return argument -> {
-            load.queued.decrementAndGet();
-            load.active.incrementAndGet();
-            try {
-                execution.accept(argument);
-            } finally {
-                load.active.decrementAndGet();
-            }
-        };
+    /** Starts an operation and its time limit. The caller must {@link #end} it. */
+    public Operation begin(Client client, Request request) {
+        Operation operation = new Operation(lastId.incrementAndGet() & Integer.MAX_VALUE, client, request);
+        inProgress.add(operation);
+        return operation;
+    }
+
+    /** Ends an operation whose reply is complete. */
+    public void end(Operation operation) {
+        inProgress.remove(operation);
+        operation.cancellation.end();
+    }
+
+    Stream<Operation> inProgress() {
+        return inProgress.stream();
     }
 
     /**
@@ -108,7 +109,7 @@ public final class Activity {
         return new Document("current", current)
                 .append("available", Math.max(0, limit - current))
                 .append("totalCreated", created.sum())
-                .append("active", readers.active.get() + writers.active.get() + others.active.get());
+                .append("active", count(State.RUNNING, name -> true));
     }
 
     Document network() {
@@ -118,11 +119,19 @@ public final class Activity {
     }
 
     Document load() {
-        return new Document("currentQueue", clients(readers.queued.get(), writers.queued.get()))
-                .append("activeClients", clients(readers.active.get(), writers.active.get()));
+        return new Document("currentQueue", clients(State.QUEUED)).append("activeClients", clients(State.RUNNING));
     }
 
-    private static Document clients(int reading, int writing) {
+    private int count(State state, Predicate<String> command) {
+        return (int) inProgress()
+                .filter(operation -> operation.state() == state
+                        && command.test(operation.request().name()))
+                .count();
+    }
+
+    private Document clients(State state) {
+        int reading = count(state, READS::contains);
+        int writing = count(state, WRITES::contains);
         return new Document("total", reading + writing)
                 .append("readers", reading)
                 .append("writers", writing);

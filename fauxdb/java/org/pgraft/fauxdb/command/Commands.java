@@ -15,8 +15,10 @@ final class Commands {
     enum Kind {
         /** No login and no connection. */
         OPEN,
-        /** A login. The command takes a connection itself if it needs one. */
+        /** A login, but no connection. */
         LOCAL,
+        /** A login. The command uses the connection of a cursor or a transaction, or takes one itself. */
+        SESSION,
         /** The primary, or a secondary if the client allows that. */
         READ,
         /** The primary. The command can be retried. */
@@ -28,7 +30,7 @@ final class Commands {
     /** @param options the fields that the command accepts; null if it ignores its fields */
     record Command(Kind kind, Function<Call, Document> run, Set<String> options) {}
 
-    private static final List<String> GENERAL_OPTIONS = List.of(
+    static final List<String> GENERAL_OPTIONS = List.of(
             "$db",
             "$clusterTime",
             "$readPreference",
@@ -59,6 +61,8 @@ final class Commands {
             "commitTransaction",
             "abortTransaction");
     private static final Map<String, Command> ALL = new HashMap<>();
+    private static final Command CURRENT_OP = new Command(
+            Kind.LOCAL, CurrentOp::aggregate, options("aggregate", "pipeline cursor allowDiskUse collation let"));
 
     static {
         add("hello isMaster ismaster", Kind.OPEN, Information::hello, null);
@@ -77,14 +81,16 @@ final class Commands {
         add("getLastError getlasterror", Kind.LOCAL, LastWrite::report, "w wtimeout");
         add("hostInfo", Kind.LOCAL, Information::hostInfo, null);
         add("configureFailPoint", Kind.LOCAL, FailPoints::configure, "mode data");
+        add("currentOp", Kind.LOCAL, CurrentOp::command, null);
+        add("killOp", Kind.LOCAL, CurrentOp::kill, "op");
 
-        add("endSessions killSessions", Kind.LOCAL, SessionCommands::endSessions, "");
-        add("killAllSessions", Kind.LOCAL, SessionCommands::killAll, "");
+        add("endSessions killSessions", Kind.SESSION, SessionCommands::endSessions, "");
+        add("killAllSessions", Kind.SESSION, SessionCommands::killAll, "");
         add("refreshSessions", Kind.LOCAL, call -> new Document(), "");
-        add("commitTransaction", Kind.LOCAL, SessionCommands::commit, "recoveryToken");
-        add("abortTransaction", Kind.LOCAL, SessionCommands::abort, "recoveryToken");
-        add("getMore", Kind.LOCAL, SessionCommands::getMore, "collection batchSize");
-        add("killCursors", Kind.LOCAL, SessionCommands::killCursors, "cursors");
+        add("commitTransaction", Kind.SESSION, SessionCommands::commit, "recoveryToken");
+        add("abortTransaction", Kind.SESSION, SessionCommands::abort, "recoveryToken");
+        add("getMore", Kind.SESSION, SessionCommands::getMore, "collection batchSize");
+        add("killCursors", Kind.SESSION, SessionCommands::killCursors, "cursors");
 
         add(
                 "find",
@@ -150,20 +156,29 @@ final class Commands {
 
     private static void add(String names, Kind kind, Function<Call, Document> run, String options) {
         for (String name : names.split(" ")) {
-            Set<String> all = new HashSet<>(GENERAL_OPTIONS);
-            all.addAll(List.of((name + " " + options).split(" ")));
-            ALL.put(name, new Command(kind, run, options == null ? null : all));
+            ALL.put(name, new Command(kind, run, options == null ? null : options(name, options)));
         }
+    }
+
+    private static Set<String> options(String command, String own) {
+        Set<String> all = new HashSet<>(GENERAL_OPTIONS);
+        all.addAll(List.of((command + " " + own).split(" ")));
+        return all;
     }
 
     static Set<String> names() {
         return ALL.keySet();
     }
 
+    /** The command of a request; null if it is unknown. */
+    static Command find(Request request) {
+        return request.startsWithStage("$currentOp") ? CURRENT_OP : ALL.get(request.name());
+    }
+
     /** The command of a request, whose fields are checked. */
     static Command of(Request request) {
         String name = request.name();
-        Command command = ALL.get(name);
+        Command command = find(request);
         if (command == null) {
             throw Code.CommandNotFound.error("no such command: '" + name + "'. FauxDB does not support it"
                     + (name.matches(".*(User|Role|users|roles).*")
@@ -177,9 +192,10 @@ final class Commands {
             throw Code.OperationNotSupportedInTransaction.error(
                     "Cannot run '" + name + "' in a multi-document transaction.");
         }
-        if (request.inTransaction() && (Reads.hasOutput(request) || Watches.opens(request))) {
+        if (request.inTransaction()
+                && (Reads.hasOutput(request) || Watches.opens(request) || request.startsWithStage("$currentOp"))) {
             throw Code.OperationNotSupportedInTransaction.error(
-                    "$out, $merge and $changeStream cannot be used in a transaction");
+                    "$out, $merge, $changeStream and $currentOp cannot be used in a transaction");
         }
         return command;
     }

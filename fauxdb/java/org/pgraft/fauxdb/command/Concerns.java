@@ -59,8 +59,7 @@ final class Concerns {
      * @param version the version of the status before the command
      * @return the fields to add to the reply; null if the commit has already met the write concern
      */
-    static CompletableFuture<Document> awaitWriteConcern(
-            Services services, Request request, long version, long startNanos) {
+    static CompletableFuture<Document> awaitWriteConcern(Services services, Request request, long version) {
         Document concern = request.fields().document("writeConcern");
         int standbys = concern.get("w") instanceof Number count
                 ? (int) Math.max(1, count.longValue()) - 1
@@ -76,14 +75,6 @@ final class Concerns {
                     .append("errInfo", new Document("wtimeout", true));
             fields.completeOnTimeout(
                     new Document("writeConcernError", timeout), millis.longValue(), TimeUnit.MILLISECONDS);
-        }
-        if (maxTime(request) > 0) {
-            fields.completeOnTimeout(
-                    new Document(
-                            "writeConcernError",
-                            Replies.describe(Code.MaxTimeMSExpired.error("operation exceeded time limit"))),
-                    maxTime(request) - (System.nanoTime() - startNanos) / 1_000_000,
-                    TimeUnit.MILLISECONDS);
         }
         boolean retryable = request.body().containsKey("txnNumber");
         CompletableFuture<Boolean> replicated = services.replication().await(standbys, version);

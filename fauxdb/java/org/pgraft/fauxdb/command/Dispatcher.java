@@ -12,6 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
 import org.pgraft.fauxdb.config.Share;
@@ -26,12 +27,16 @@ public final class Dispatcher {
     /** Which threads run a command. Those that wait for a connection must not hold up the commands that free one. */
     public enum Lane {
         IMMEDIATE,
+        /** It uses no connection of its user, so it works while all are busy. */
+        LOCAL,
         NEEDS_CONNECTION,
         HAS_CONNECTION,
         /** It can wait until another transaction has ended. */
         STARTS_TRANSACTION,
         /** A write that is repeated; see {@link LockWaits}. */
-        WAITS_FOR_LOCK
+        WAITS_FOR_LOCK,
+        /** It was canceled in the queue of another lane, and only needs to fail. */
+        CANCELED
     }
 
     /**
@@ -73,9 +78,14 @@ public final class Dispatcher {
     }
 
     public Lane lane(Client client, Request request) {
-        if ((request.isHello() || request.name().equals("ping"))
+        if ((request.isHello() || request.name().equals("ping") || request.name().equals("killOp"))
                 && !services.failPoints().isAnyActive()) {
             return Lane.IMMEDIATE;
+        }
+        Command command = Commands.find(request);
+        if (!request.inTransaction()
+                && (command == null || command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL)) {
+            return Lane.LOCAL;
         }
         if (request.inTransaction() && Values.isTrue(request.body().get("startTransaction"))) {
             return Lane.STARTS_TRANSACTION;
@@ -171,7 +181,7 @@ public final class Dispatcher {
                         || (!request.inTransaction() && writes(Commands.of(request), request)));
         return new Result(
                 reply == null ? null : Replies.complete(request, reply, start.time),
-                waits ? Concerns.awaitWriteConcern(services, request, start.version, start.nanos) : null,
+                waits ? Concerns.awaitWriteConcern(services, request, start.version) : null,
                 null);
     }
 
@@ -191,7 +201,7 @@ public final class Dispatcher {
                 if (e.firstArray() == null || !prepared.add(e.firstArray())) {
                     throw e;
                 }
-                SchemaCommands.allowArrays(services, client.user, e.firstArray(), Concerns.maxTime(request));
+                SchemaCommands.allowArrays(services, client.user, e.firstArray());
                 if (request.inTransaction()) {
                     throw Code.WriteConflict.error(
                             "a unique index had to be prepared for its first array; retry the transaction");
@@ -228,12 +238,13 @@ public final class Dispatcher {
         try {
             if (request.inTransaction() && !request.name().endsWith("Transaction")) {
                 reply = inTransaction(client, request, command);
-            } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL) {
+            } else if (command.kind() == Kind.OPEN || command.kind() == Kind.LOCAL || command.kind() == Kind.SESSION) {
                 reply = command.run().apply(new Call(services, client, request, null, false));
             } else if (command.kind() == Kind.SCHEMA || !writes(command, request)) {
-                reply = new Execution(services, client, request, command, attempt.start.nanos).run();
+                reply = new Execution(services, client, request, command).run();
             } else {
-                Execution write = new Execution(services, client, request, command, attempt.start.nanos);
+                Cancellation.check();
+                Execution write = new Execution(services, client, request, command);
                 reply = lockWaits.attempt(client.user, request, write.isSingleWrite(), attempt.patience, write::run);
             }
         } finally {
@@ -250,7 +261,7 @@ public final class Dispatcher {
         if (request.fields().flag("startTransaction", false)) {
             services.transactions().begin(id, client.user);
         }
-        return services.transactions().run(id, Concerns.maxTime(request), work -> {
+        return services.transactions().run(id, work -> {
             try {
                 return command.run().apply(new Call(services, client, request, work, false));
             } catch (SqlFailure e) {

@@ -33,6 +33,8 @@ public final class DryRun {
             Set.of(),
             "$changeStream",
             ChangeStream.OPTIONS,
+            "$currentOp",
+            CurrentOp.STAGE_OPTIONS,
             "$out",
             Output.TARGET_OPTIONS,
             "$merge",
@@ -119,7 +121,7 @@ public final class DryRun {
                     new Fields(stage.getKey(), stage.getValue() instanceof Document given ? given : new Document());
             switch (stage.getKey()) {
                 case "$documents" -> ordinary.remove(element);
-                case "$collStats", "$indexStats", "$changeStream", "$out", "$merge" -> {
+                case "$collStats", "$indexStats", "$changeStream", "$currentOp", "$out", "$merge" -> {
                     operand.allow(STAGE_OPTIONS.get(stage.getKey()));
                     ordinary.remove(element);
                 }

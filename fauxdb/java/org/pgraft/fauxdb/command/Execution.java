@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.command;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.time.Duration;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
 import org.pgraft.fauxdb.session.WriteId;
@@ -20,19 +21,16 @@ final class Execution {
     private final Client client;
     private final Request request;
     private final Command command;
-    private final long startNanos;
     private final boolean singleWrite;
 
     /** Null unless it is a retryable write. */
     private final WriteId id;
 
-    /** @param startNanos when {@code maxTimeMS} has begun */
-    Execution(Services services, Client client, Request request, Command command, long startNanos) {
+    Execution(Services services, Client client, Request request, Command command) {
         this.services = services;
         this.client = client;
         this.request = request;
         this.command = command;
-        this.startNanos = startNanos;
         singleWrite = command.kind() == Kind.WRITE && Writes.isSingleWrite(request);
         id = command.kind() == Kind.WRITE && request.body().containsKey("txnNumber")
                 ? SessionCommands.writeId(client, request)
@@ -99,7 +97,6 @@ final class Execution {
     /** Returns null if the deferred write has found its document changed. */
     private Document attempt(Work work, boolean optimistic, Duration lockWait) {
         boolean writes = Dispatcher.writes(command, request);
-        work.limitTime(Concerns.maxTime(request), startNanos);
         if (optimistic) {
             work.deferWrite();
         } else if (writes) {
@@ -118,8 +115,7 @@ final class Execution {
      */
     private Document earlierReply(Work work, MongoServerError error) {
         work.rollback();
-        work.limitTime(0);
-        Document reply = id == null ? null : id.finalReply(work);
+        Document reply = id == null ? null : Cancellation.ignoring(() -> id.finalReply(work));
         if (reply == null) {
             throw error;
         }

@@ -21,6 +21,9 @@ public final class FailPoints {
     private static final Set<String> NAMES = Set.of(
             "failCommand", "onPrimaryTransactionalWrite", "maxTimeAlwaysTimeOut", "failGetMoreAfterCursorCheckout");
 
+    /** MongoDB refuses a longer name of an application. */
+    private static final int MAX_APPLICATION = 128;
+
     /** A point lets so many commands pass, and then fires so many times. */
     private record Point(Fields data, long skip, long times, AtomicLong seen) {}
 
@@ -74,7 +77,8 @@ public final class FailPoints {
     Document around(Client client, Request request, Supplier<Document> command) {
         if (request.body().get("client") instanceof Document driver
                 && driver.get("application") instanceof Document application) {
-            client.application = String.valueOf(application.get("name"));
+            client.application =
+                    application.get("name") instanceof String name && name.length() <= MAX_APPLICATION ? name : null;
         }
         if (points.isEmpty()) {
             return command.get();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.UnaryOperator;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.session.WriteId;
 import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.SharedCommit;
@@ -17,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Executes small commands of one kind together. One query reads their documents, and their writes have a
  * {@link SharedCommit}. Only the usual case is handled here. A command with an error or a conflict changes nothing, and
- * runs again alone. So no client gets the error of another one.
+ * runs again alone. So no client gets the error of another one. If a command is canceled before the commit, all run
+ * alone.
  *
  * <p>One worker thread uses an instance.
  */
@@ -54,6 +56,12 @@ final class Group {
 
     /** Answers all commands except the remaining ones. Does not throw. */
     Outcome run() {
+        Cancellation cancellation = new Cancellation();
+        commands.forEach(command -> command.task().operation().join(cancellation));
+        return cancellation.call(this::runTogether);
+    }
+
+    private Outcome runTogether() {
         Dispatcher.Start start = dispatcher.start();
         boolean committing = false;
         try (Work work = services.postgres().open(kind.user())) {

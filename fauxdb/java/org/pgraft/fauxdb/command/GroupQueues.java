@@ -74,7 +74,7 @@ public final class GroupQueues {
     }
 
     private void runAlone(Queue queue, SmallCommand command) {
-        queue.workers.execute(() -> {
+        command.task().queue().execute(() -> {
             try {
                 command.task().run(dispatcher);
             } finally {

@@ -40,6 +40,15 @@ public record Request(Document body, Map<String, List<byte[]>> sequences) {
         return new Namespace(database(), collection);
     }
 
+    /** Whether this is an {@code aggregate} whose pipeline starts with a stage of this name. */
+    boolean startsWithStage(String stage) {
+        return name().equals("aggregate")
+                && body.get("pipeline") instanceof List<?> stages
+                && !stages.isEmpty()
+                && stages.get(0) instanceof Document first
+                && first.containsKey(stage);
+    }
+
     boolean inTransaction() {
         return Boolean.FALSE.equals(body.get("autocommit"));
     }

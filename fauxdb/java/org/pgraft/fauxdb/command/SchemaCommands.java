@@ -130,7 +130,7 @@ final class SchemaCommands {
     }
 
     /** Makes a unique index a multikey index. The writer need not own the collection. */
-    static void allowArrays(Services services, String user, SqlFailure.FirstArray refused, long maxTime) {
+    static void allowArrays(Services services, String user, SqlFailure.FirstArray refused) {
         try (Work work = services.postgres().open(user)) {
             Catalog.Table table = Catalog.of(work, refused);
             if (table == null) {
@@ -138,7 +138,6 @@ final class SchemaCommands {
             }
             String writer = user == null ? services.settings().postgresUser() : user;
             if (table.owner().equals(writer)) {
-                work.limitTime(maxTime);
                 Schema.change(work, table.namespace(), schema -> {
                     schema.allowArrays(refused.index());
                     return null;
@@ -146,7 +145,6 @@ final class SchemaCommands {
             } else {
                 // The user's connection stays taken, so that its limit applies.
                 try (Work task = services.postgres().openForTask(Duration.ofHours(1), user)) {
-                    task.limitTime(maxTime);
                     task.execute(Sql.of(
                             "SELECT fauxdb.allow_arrays(?::oid, ?, ?::name)", table.oid(), refused.index(), writer));
                 }

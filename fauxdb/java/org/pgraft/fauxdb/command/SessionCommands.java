@@ -4,6 +4,7 @@ import de.bwaldvogel.mongo.bson.Document;
 import java.util.ArrayList;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.session.WriteId;
 
 /** The commands that continue or end cursors, transactions and sessions. */
@@ -20,7 +21,9 @@ final class SessionCommands {
     }
 
     static Document commit(Call call) {
-        call.services().transactions().commit(writeId(call.client(), call.request()), call.client().user);
+        WriteId id = writeId(call.client(), call.request());
+        // An error would look like an abort, also if an earlier attempt has committed.
+        new Cancellation().run(() -> call.services().transactions().commit(id, call.client().user));
         return new Document();
     }
 

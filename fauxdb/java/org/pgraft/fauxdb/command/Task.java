@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.command;
 
+import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -8,11 +9,18 @@ import org.pgraft.fauxdb.command.Dispatcher.Result;
 /**
  * A command that waits for its execution.
  *
+ * @param queue for the attempts that it makes alone
  * @param abandoned whether its client has disconnected. It must not start then, because a late write could undo a newer
  *     one
  * @param answer computes the result and sends it. It must be called exactly once, and does not throw
  */
-public record Task(Client client, Request request, BooleanSupplier abandoned, Consumer<Supplier<Result>> answer) {
+public record Task(
+        Client client,
+        Request request,
+        Operation operation,
+        Executor queue,
+        BooleanSupplier abandoned,
+        Consumer<Supplier<Result>> answer) {
     /** Executes the command alone, in this thread. */
     public void run(Dispatcher dispatcher) {
         run(() -> dispatcher.execute(client, request));

@@ -21,11 +21,7 @@ final class Watches {
     private Watches() {}
 
     static boolean opens(Request request) {
-        return request.name().equals("aggregate")
-                && request.body().get("pipeline") instanceof List<?> stages
-                && !stages.isEmpty()
-                && stages.get(0) instanceof Document first
-                && first.containsKey("$changeStream");
+        return request.startsWithStage("$changeStream");
     }
 
     static boolean continues(Services services, Client client, Request request) {

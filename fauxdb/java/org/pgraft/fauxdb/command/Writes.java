@@ -1,7 +1,6 @@
 package org.pgraft.fauxdb.command;
 
 import de.bwaldvogel.mongo.bson.Document;
-import de.bwaldvogel.mongo.exception.MongoServerError;
 import de.bwaldvogel.mongo.exception.MongoServerException;
 import java.util.ArrayList;
 import java.util.List;
@@ -12,6 +11,7 @@ import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Update;
@@ -98,8 +98,7 @@ final class Writes {
     private static boolean isStatementError(RuntimeException e) {
         return e instanceof SqlFailure failure
                 ? failure.isDocumentError()
-                : e instanceof MongoServerException
-                        && !(e instanceof MongoServerError error && Code.MaxTimeMSExpired.is(error));
+                : e instanceof MongoServerException && !(e instanceof Cancellation.Canceled);
     }
 
     private Document reply() {

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Supplier;
+import org.pgraft.fauxdb.cancel.Cancellation;
 
 /**
  * A search in one text with the library PCRE2, which MongoDB also uses; see pcre2api(3). To compile a usual pattern
@@ -125,6 +126,7 @@ final class Pcre2 implements AutoCloseable {
 
     /** Searches from the start of a character on. */
     boolean find(int start) {
+        Cancellation.check();
         int result = Library.pcre2_match_8(code, new Pointer(copy), length, start, NO_UTF_CHECK, data, Library.LIMITS);
         if (result < NO_MATCH) {
             throw new MongoServerError(51156, "regular expression needs too much backtracking: " + message(result));

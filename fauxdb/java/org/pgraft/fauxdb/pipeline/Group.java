@@ -154,7 +154,7 @@ final class Group implements Pipeline.Stage {
         Memory memory = context.spillingMemory("$group");
         Map<Object, List<State>> groups = new TreeMap<>(context.variables().collation());
         try (documents;
-                SortedRuns runs = new SortedRuns(this::compareIds, context.work())) {
+                SortedRuns runs = new SortedRuns(this::compareIds)) {
             documents.forEachOrdered(document -> {
                 List<State> states = groups.computeIfAbsent(id.evaluate(document), key -> {
                     memory.keep(key);

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Metadata;
@@ -35,7 +36,6 @@ public final class Pipeline {
     private static final int MAX_STAGES = 1000;
     private static final Set<String> MISSING_STAGES = Set.of(
             "$bucketAuto",
-            "$currentOp",
             "$densify",
             "$fill",
             "$listLocalSessions",
@@ -170,7 +170,7 @@ public final class Pipeline {
     private Stream<Document> apply(Stream<Document> input, List<Stage> chosen) {
         Stream<Document> documents = input;
         for (Stage stage : chosen) {
-            documents = stage.apply(documents).peek(document -> context.work().checkTime());
+            documents = stage.apply(documents).peek(document -> Cancellation.check());
         }
         return documents.map(Metadata::strip);
     }
@@ -280,9 +280,8 @@ public final class Pipeline {
                 throw new MongoServerError(40601, name + " can only be the final stage in the pipeline");
             case "$collStats", "$indexStats", "$documents" ->
                 throw Code.unsupported(name + " except as the first stage of an aggregate command");
-            case "$changeStream" ->
-                throw new MongoServerError(
-                        40602, "$changeStream is only valid as the first stage of an aggregate command");
+            case "$changeStream", "$currentOp" ->
+                throw new MongoServerError(40602, name + " is only valid as the first stage of an aggregate command");
             default ->
                 throw MISSING_STAGES.contains(name)
                         ? Code.unsupported("the stage " + name)

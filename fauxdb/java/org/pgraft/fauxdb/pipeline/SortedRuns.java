@@ -10,8 +10,8 @@ import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.storage.SpillFile;
-import org.pgraft.fauxdb.storage.Work;
 
 /** The temporary files of an external merge sort. Equal documents keep their order. Not thread-safe. */
 final class SortedRuns implements AutoCloseable {
@@ -21,12 +21,10 @@ final class SortedRuns implements AutoCloseable {
     private record Head(Document document, int run) {}
 
     private final Comparator<Document> order;
-    private final Work work;
     private final List<SpillFile> runs = new ArrayList<>();
 
-    SortedRuns(Comparator<Document> order, Work work) {
+    SortedRuns(Comparator<Document> order) {
         this.order = order;
-        this.work = work;
     }
 
     boolean isEmpty() {
@@ -51,7 +49,7 @@ final class SortedRuns implements AutoCloseable {
         PriorityQueue<Head> heads =
                 new PriorityQueue<>(Comparator.comparing(Head::document, order).thenComparingInt(Head::run));
         IntConsumer advance = run -> {
-            work.checkTime();
+            Cancellation.check();
             if (files.get(run).nextLength() > 0) {
                 heads.add(new Head(Bson.decode(files.get(run).next()), run));
             }

@@ -38,7 +38,7 @@ final class Stages {
             Memory memory = context.spillingMemory("Sort");
             List<Document> kept = new ArrayList<>();
             try (documents;
-                    SortedRuns runs = new SortedRuns(sort, context.work())) {
+                    SortedRuns runs = new SortedRuns(sort)) {
                 documents.forEachOrdered(document -> {
                     kept.add(memory.keep(document));
                     if (kept.size() / 2 > needed) {

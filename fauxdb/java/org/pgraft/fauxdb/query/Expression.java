@@ -16,6 +16,7 @@ import java.util.stream.Collectors;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.expression.Operators;
 
 /**
@@ -60,6 +61,7 @@ public final class Expression {
 
     /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
     public Object evaluate(Document document) {
+        Cancellation.check();
         return node.evaluate(document, variables);
     }
 
@@ -264,6 +266,7 @@ public final class Expression {
             Object value = initial.evaluate(root, variables);
             List<Object> results = new ArrayList<>();
             for (Object element : Operators.array(fields.context(), array)) {
+                Cancellation.check();
                 value = body.evaluate(root, (reduce ? variables.with("value", value) : variables).with(name, element));
                 if (!reduce && (!filter || Values.isTrue(value))) {
                     results.add(filter ? element : orNull(value));

@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.storage.SpillFile;
 import org.pgraft.fauxdb.storage.SqlFailure;
 import org.pgraft.fauxdb.storage.Work;
@@ -23,6 +25,7 @@ final class Cursor {
     private static final int AHEAD_DOCUMENTS = 102;
 
     private static final int AHEAD_BYTES = 64 << 10;
+    private static final long LOCK_STEP_MILLIS = 50;
 
     final ReentrantLock lock = new ReentrantLock();
     final String namespace;
@@ -36,7 +39,9 @@ final class Cursor {
     private Stream<byte[]> stream;
     private Iterator<byte[]> source;
     private volatile Work work;
+    /** Its documents precede those that were read ahead. */
     private SpillFile file;
+
     private MongoServerError failure;
 
     Cursor(String namespace, String user, Work work, boolean inTransaction, Stream<byte[]> stream) {
@@ -54,9 +59,15 @@ final class Cursor {
         return work != null && transaction == null;
     }
 
-    void removeTimeLimit() {
-        if (work != null) {
-            work.limitTime(0);
+    /** Takes the lock, which another command can hold for long. Fails if this command is canceled meanwhile. */
+    void acquire() {
+        try {
+            while (!lock.tryLock(LOCK_STEP_MILLIS, TimeUnit.MILLISECONDS)) {
+                Cancellation.check();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
         }
     }
 
@@ -82,7 +93,12 @@ final class Cursor {
 
     /** The length of the next document; 0 at the end. */
     private int nextLength() {
-        return file != null ? file.nextLength() : !ahead.isEmpty() || read() ? ahead.peek().length : 0;
+        int length = file == null ? 0 : file.nextLength();
+        if (length > 0) {
+            return length;
+        }
+        closeFile();
+        return !ahead.isEmpty() || read() ? ahead.peek().length : 0;
     }
 
     private boolean read() {
@@ -105,10 +121,21 @@ final class Cursor {
 
     /** Moves the rest of the result to a file. If that fails, the client gets the error with its next batch. */
     void spill() {
+        spill(Cancellation.current());
+        Cancellation.check();
+    }
+
+    /** The same for another command. If that is canceled, it stops between two documents, and the cursor continues. */
+    void spillForOthers() {
+        Cancellation caller = Cancellation.current();
+        new Cancellation().run(() -> spill(caller));
+        Cancellation.check();
+    }
+
+    private void spill(Cancellation caller) {
         try {
-            removeTimeLimit();
-            file = new SpillFile();
-            while (!ahead.isEmpty() || read()) {
+            file = file == null ? new SpillFile() : file;
+            while (!caller.isCanceled() && (!ahead.isEmpty() || read())) {
                 file.add(ahead.poll());
             }
         } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
@@ -137,6 +164,10 @@ final class Cursor {
         source = null;
         ahead.clear();
         releaseConnection();
+        closeFile();
+    }
+
+    private void closeFile() {
         if (file != null) {
             file.close();
             file = null;

@@ -13,6 +13,7 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.config.Share;
 import org.pgraft.fauxdb.storage.Work;
 
@@ -79,7 +80,7 @@ public final class Cursors {
             long held = open.values().stream().filter(own).count();
             long all = open.values().stream().filter(Cursor::holdsConnection).count();
             long excess = 1 + Math.max(held - maxUserConnections, all - maxConnections);
-            oldest(own, excess, Cursor::spill);
+            oldest(own, excess, Cursor::spillForOthers);
             if (excess > held) {
                 added.spill();
             }
@@ -134,12 +135,12 @@ public final class Cursors {
             throw Code.CursorNotFound.error("cursor id " + id + " not found");
         }
         boolean keep = false;
-        cursor.lock.lock();
+        cursor.acquire();
         try {
             if (!open.containsKey(id)) {
                 throw Code.CursorNotFound.error("cursor id " + id + " not found");
             }
-            cursor.removeTimeLimit();
+            Cancellation.check();
             List<Bson.Raw> batch = cursor.next(batchSize);
             keep = !cursor.isExhausted();
             return reply("nextBatch", batch, keep ? id : 0, cursor.namespace);
@@ -174,7 +175,7 @@ public final class Cursors {
         oldest(
                 cursor -> cursor.holdsConnection() && cursor.namespace.startsWith(namespacePrefix),
                 Long.MAX_VALUE,
-                Cursor::spill);
+                Cursor::spillForOthers);
     }
 
     /** Closes the cursors of a transaction. */

@@ -5,6 +5,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.config.Share;
 
 /** Keeps the open transactions within their {@link Share} of the connections. Thread-safe. */
@@ -35,7 +36,9 @@ final class TransactionLimit {
     /** Waits until the user may open another transaction. Fails with ExceededTimeLimit after 30 seconds. */
     synchronized void acquire(String user) {
         long end = System.nanoTime() + MAX_WAIT.toNanos();
+        Cancellation.current().onCancel(this::wake);
         while (!admits(user)) {
+            Cancellation.check();
             long left = end - System.nanoTime();
             if (left <= 0) {
                 throw Code.ExceededTimeLimit.error("too many transactions were open for " + MAX_WAIT.toSeconds()
@@ -50,6 +53,10 @@ final class TransactionLimit {
         }
         open.merge(user, 1, Integer::sum);
         total++;
+    }
+
+    private synchronized void wake() {
+        notifyAll();
     }
 
     synchronized void release(String user) {

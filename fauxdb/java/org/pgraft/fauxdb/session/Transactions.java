@@ -9,6 +9,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Function;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.storage.Postgres;
 import org.pgraft.fauxdb.storage.Work;
 
@@ -100,10 +101,11 @@ public final class Transactions {
         return transaction != null && transaction.id.equals(id) && !transaction.lock.isLocked();
     }
 
-    /** Runs a command, with a time limit in milliseconds or 0. Any error aborts the transaction. */
-    public Document run(WriteId id, long maxTime, Function<Work, Document> command) {
+    /** Runs a command. Any error aborts the transaction. */
+    public Document run(WriteId id, Function<Work, Document> command) {
         Document reply = runIfOpen(id, false, work -> {
-            work.limitTime(maxTime == 0 ? MAX_AGE.toMillis() : Math.min(maxTime, MAX_AGE.toMillis()));
+            Cancellation.current().limitTime(MAX_AGE.toMillis());
+            Cancellation.check();
             return command.apply(work);
         });
         if (reply == null) {

@@ -15,6 +15,7 @@ import org.apache.commons.pool2.impl.DefaultPooledObject;
 import org.apache.commons.pool2.impl.GenericKeyedObjectPool;
 import org.apache.commons.pool2.impl.GenericKeyedObjectPoolConfig;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.postgresql.core.BaseConnection;
 
 /**
@@ -66,6 +67,7 @@ final class Pool extends BaseKeyedPooledObjectFactory<Optional<String>, Connecti
         String reason = "";
         Optional<String> name = user.map(Account::name);
         while (System.nanoTime() - start < MAX_WAIT.toNanos()) {
+            Cancellation.check();
             try {
                 if (!name.map(accounts::require).equals(user)) {
                     throw Accounts.loggedOut(name.orElseThrow());

@@ -18,12 +18,12 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
-import org.pgraft.fauxdb.bson.Code;
-import org.postgresql.jdbc.PgStatement;
+import org.pgraft.fauxdb.cancel.Cancellation;
 
 /**
  * A connection to PostgreSQL for the time of a command, a cursor or a transaction. It starts in autocommit mode. All
- * methods throw {@link SqlFailure}. One thread at a time may use it.
+ * methods throw {@link SqlFailure}. A {@link Cancellation} ends each statement except a commit and a rollback. One
+ * thread at a time may use it.
  *
  * <p>A command with a single write can defer it. The write, the record of its reply and the commit are then one
  * statement.
@@ -43,6 +43,7 @@ public final class Work implements AutoCloseable {
     private final Connection connection;
     private final String user;
     private final Runnable release;
+    private final CancelRequests cancelRequests;
     private final AtomicInteger owners = new AtomicInteger(1);
     private boolean inTransaction;
     private boolean privateSchema;
@@ -50,13 +51,13 @@ public final class Work implements AutoCloseable {
     private ReadAhead readAhead = ReadAhead.NONE;
     private boolean deferring;
     private Sql deferred;
-    private Long deadline;
     private Duration lockWait;
 
     Work(Connection connection, String user, Runnable release) {
         this.connection = connection;
         this.user = user;
         this.release = release;
+        cancelRequests = new CancelRequests(connection);
     }
 
     /** Null for the role of FauxDB. */
@@ -84,23 +85,16 @@ public final class Work implements AutoCloseable {
         }
     }
 
-    /** Sets the time that is left from now, in milliseconds; 0 for no limit. */
-    public void limitTime(long millis) {
-        limitTime(millis, System.nanoTime());
-    }
-
-    /** The same from an earlier value of {@link System#nanoTime}. */
-    public void limitTime(long millis, long startNanos) {
-        deadline = millis == 0 ? null : startNanos + millis * 1_000_000;
-    }
-
-    /** The milliseconds that are left; 0 without a limit. Fails with MaxTimeMSExpired if there are none. */
-    public long checkTime() {
-        long left = deadline == null ? 0 : (deadline - System.nanoTime()) / 1_000_000 + 1;
-        if (deadline != null && left <= 0) {
-            throw Code.MaxTimeMSExpired.error("operation exceeded time limit");
+    /** Runs a statement. It fails if the command is canceled before its end, whatever PostgreSQL has answered. */
+    private <T> T cancelable(Call<T> statement) {
+        Cancellation.check();
+        cancelRequests.begin();
+        try {
+            return call(statement);
+        } finally {
+            cancelRequests.end();
+            Cancellation.check();
         }
-        return left;
     }
 
     /** Limits each wait for a lock in the open transaction, or else in the deferred write. */
@@ -113,12 +107,8 @@ public final class Work implements AutoCloseable {
     }
 
     private PreparedStatement prepare(Sql sql) throws SQLException {
-        long timeout = checkTime();
         PreparedStatement statement = connection.prepareStatement(sql.text());
         bind(statement, sql);
-        if (timeout > 0) {
-            statement.unwrap(PgStatement.class).setQueryTimeoutMs(timeout);
-        }
         return statement;
     }
 
@@ -130,7 +120,7 @@ public final class Work implements AutoCloseable {
 
     /** Sends statements with the same text at once, and returns their numbers of changed rows. */
     int[] executeAll(List<Sql> statements) {
-        return call(() -> {
+        return cancelable(() -> {
             try (PreparedStatement batch =
                     connection.prepareStatement(statements.get(0).text())) {
                 for (Sql sql : statements) {
@@ -146,7 +136,7 @@ public final class Work implements AutoCloseable {
 
     /** Returns the number of changed rows. */
     public long execute(Sql sql) {
-        return call(() -> {
+        return cancelable(() -> {
             try (PreparedStatement statement = prepare(sql)) {
                 statement.execute();
                 return statement.getLargeUpdateCount();
@@ -165,7 +155,7 @@ public final class Work implements AutoCloseable {
     }
 
     public <T> List<T> query(Sql sql, Reader<T> reader) {
-        return call(() -> {
+        return cancelable(() -> {
             try (PreparedStatement statement = prepare(sql);
                     ResultSet rows = statement.executeQuery()) {
                 List<T> result = new ArrayList<>();
@@ -185,7 +175,7 @@ public final class Work implements AutoCloseable {
             beginSnapshot();
         }
         PreparedStatement statement = call(() -> prepare(sql));
-        ResultSet rows = call(() -> {
+        ResultSet rows = cancelable(() -> {
             statement.setFetchSize(FETCH_SIZE);
             return statement.executeQuery();
         });
@@ -193,8 +183,7 @@ public final class Work implements AutoCloseable {
                         new Spliterators.AbstractSpliterator<T>(Long.MAX_VALUE, Spliterator.ORDERED) {
                             @Override
                             public boolean tryAdvance(Consumer<? super T> action) {
-                                checkTime();
-                                boolean found = call(rows::next);
+                                boolean found = cancelable(rows::next);
                                 if (found) {
                                     action.accept(call(() -> reader.read(rows)));
                                 }
@@ -241,7 +230,7 @@ public final class Work implements AutoCloseable {
         T result = change.get();
         definitions.clear();
         if (own) {
-            execute(Sql.of("COMMIT"));
+            Cancellation.ignoring(() -> execute(Sql.of("COMMIT")));
             setTransaction(false);
         }
         return result;
@@ -308,14 +297,17 @@ public final class Work implements AutoCloseable {
     }
 
     /**
-     * Commits, without a time limit: a commit that is canceled while it waits for a standby would be reported as
-     * durable.
+     * Commits, also if the command is canceled meanwhile. A cancel request would only end the wait for the standbys,
+     * and the commit would then count as durable.
      *
      * @param record a function call that must commit together with the changes; may be null
      * @return false if the deferred write found no row; nothing was changed then
      */
     public boolean commit(Sql record) {
-        deadline = null;
+        return Cancellation.ignoring(() -> sendCommit(record));
+    }
+
+    private boolean sendCommit(Sql record) {
         Sql write = takeDeferred();
         boolean written = true;
         if (write != null) {
@@ -368,6 +360,9 @@ public final class Work implements AutoCloseable {
     @Override
     public void close() {
         if (owners.decrementAndGet() == 0) {
+            if (cancelRequests.isPending()) {
+                Connector.abort(connection);
+            }
             release.run();
         }
     }

@@ -15,6 +15,7 @@ import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.pipeline.Context;
 import org.pgraft.fauxdb.pipeline.Pipeline;
 import org.pgraft.fauxdb.query.FilterParser;
@@ -234,10 +235,9 @@ public final class ChangeStream {
             if (change.hasDocument()) {
                 addContents(event, change, work, catalog);
             }
+        } catch (Cancellation.Canceled e) {
+            throw e;
         } catch (MongoServerError e) {
-            if (Code.MaxTimeMSExpired.is(e)) {
-                throw e;
-            }
             // An error would end all streams at this change, also after the document is repaired.
             event.put("fauxdbError", e.getMessageWithoutErrorCode());
         }

@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.storage.Catalog;
 import org.pgraft.fauxdb.storage.History;
 import org.pgraft.fauxdb.storage.History.News;
@@ -190,6 +191,9 @@ public final class ChangeStreams {
         }
         try (Work work = postgres.open(user)) {
             return next(work, "nextBatch", id, stream, batchSize);
+        } catch (Cancellation.Canceled e) {
+            close(stream);
+            throw e;
         }
     }
 

@@ -9,7 +9,6 @@ import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -17,6 +16,7 @@ import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher.Lane;
 import org.pgraft.fauxdb.command.Dispatcher.Result;
+import org.pgraft.fauxdb.command.Operation;
 import org.pgraft.fauxdb.command.Replies;
 import org.pgraft.fauxdb.command.Request;
 import org.pgraft.fauxdb.command.Task;
@@ -27,8 +27,11 @@ import org.slf4j.LoggerFactory;
  * One connection of a client. It reads a message, lets a worker execute it, writes the reply, and only then reads the
  * next one. So a client can hold one message and one reply in memory, and only for a limited time.
  *
- * <p>All fields belong to the event loop. Only the methods from {@link #parse} to {@link #execute} may run in other
- * threads.
+ * <p>It keeps reading until bytes of a further message arrive. So it notices the disconnect of a client that waits for
+ * a reply, but only after all earlier messages. That is necessary for writes without a reply.
+ *
+ * <p>All fields but {@link #operation} belong to the event loop. Only the methods from {@link #parse} to
+ * {@link #execute} may run in other threads.
  */
 final class Connection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
@@ -49,6 +52,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private Future<?> timeout;
     /** The wait for the write concern of the current command; otherwise null. */
     private Future<?> replication;
+
+    /** The current command until its reply is complete; otherwise null. */
+    private volatile Operation operation;
 
     private int lastId;
 
@@ -157,8 +163,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void submit(Message complete, Request request, int responseTo) {
-        server.dispatcher
-                .ready(client, request)
+        operation = server.activity.begin(client, request);
+        operation
+                .await(server.dispatcher.ready(client, request))
                 .thenRun(() -> schedule(complete, request, responseTo))
                 .exceptionally(wrapped -> {
                     refuse(complete, wrapped.getCause());
@@ -167,20 +174,23 @@ final class Connection extends ChannelInboundHandlerAdapter {
     }
 
     private void schedule(Message complete, Request request, int responseTo) {
-        Executor workers = server.executor(client, server.dispatcher.lane(client, request));
+        Lane lane = server.dispatcher.lane(client, request);
         server.activity.count(request);
-        Task task = task(complete, request, responseTo);
-        if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, workers)) {
-            workers.execute(() -> task.run(server.dispatcher));
+        Task task = task(complete, request, responseTo, lane);
+        if (complete.bytes().length > Budget.SMALL || !server.groups.offer(task, server.executor(client, lane))) {
+            task.queue().execute(() -> task.run(server.dispatcher));
         }
     }
 
-    private Task task(Message complete, Request request, int responseTo) {
+    private Task task(Message complete, Request request, int responseTo, Lane lane) {
+        Operation current = operation;
         return new Task(
                 client,
                 request,
+                current,
+                server.executor(client, lane, current),
                 () -> complete.expectsReply() && !context.channel().isActive(),
-                server.activity.track(request, command -> execute(complete, request, responseTo, command)));
+                command -> current.run(() -> execute(complete, request, responseTo, command)));
     }
 
     private void execute(Message complete, Request request, int responseTo, Supplier<Result> command) {
@@ -191,8 +201,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
         try {
             Result result = command.get();
             if (result.retry() != null) {
-                Task task = task(complete, request, responseTo);
-                server.executor(client, Lane.WAITS_FOR_LOCK).execute(() -> task.run(result.retry()));
+                Task task = task(complete, request, responseTo, Lane.WAITS_FOR_LOCK);
+                task.queue().execute(() -> task.run(result.retry()));
                 repeated = true;
             }
             Document reply = result.reply();
@@ -234,6 +244,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
             close("too many large replies are waiting for standbys");
         }
         replication = concern;
+        operation.awaitConcern(concern);
         if (closed || !head.expectsReply()) {
             concern.cancel(false);
         }
@@ -256,6 +267,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
      * @param next the request to execute afterwards, for a stream of replies; otherwise null
      */
     private void send(Message complete, int responseTo, byte[] reply, Request next) {
+        if (operation != null) {
+            server.activity.end(operation);
+            operation = null;
+        }
         if (reply != null && !complete.expectsReply()) {
             finish();
         } else if (reply == null) {
@@ -310,6 +325,9 @@ final class Connection extends ChannelInboundHandlerAdapter {
     @Override
     public void channelInactive(ChannelHandlerContext ignored) {
         closed = true;
+        if (operation != null) {
+            operation.disconnected();
+        }
         if (replication != null) {
             replication.cancel(false);
         }

@@ -25,6 +25,7 @@ import org.pgraft.fauxdb.command.Activity;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher;
 import org.pgraft.fauxdb.command.GroupQueues;
+import org.pgraft.fauxdb.command.Operation;
 import org.pgraft.fauxdb.command.Services;
 import org.pgraft.fauxdb.config.Settings;
 import org.pgraft.fauxdb.config.Share;
@@ -50,7 +51,7 @@ public final class Server {
 
     private final Settings settings;
     private final SslContext tls;
-    private final Map<Workers, Executor> workers = new ConcurrentHashMap<>();
+    private final Map<Workers, ThreadPoolExecutor> workers = new ConcurrentHashMap<>();
     private final AtomicInteger connections = new AtomicInteger();
     private final AtomicLong accepted = new AtomicLong();
 
@@ -66,7 +67,7 @@ public final class Server {
         activity = services.activity();
     }
 
-    private Executor threads(Dispatcher.Lane lane) {
+    private ThreadPoolExecutor threads(Dispatcher.Lane lane) {
         int all = settings.maxUserConnections();
         int count = lane == Dispatcher.Lane.WAITS_FOR_LOCK ? Share.WAITING_WRITES.of(all) : all;
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
@@ -75,10 +76,22 @@ public final class Server {
         return pool;
     }
 
+    private ThreadPoolExecutor threads(Client client, Dispatcher.Lane lane) {
+        return workers.computeIfAbsent(new Workers(client.user(), lane), key -> threads(lane));
+    }
+
     Executor executor(Client client, Dispatcher.Lane lane) {
+        return lane == Dispatcher.Lane.IMMEDIATE ? Runnable::run : threads(client, lane);
+    }
+
+    /** The same for the attempts of one operation, which leave the queue if it is canceled. */
+    Executor executor(Client client, Dispatcher.Lane lane, Operation operation) {
         return lane == Dispatcher.Lane.IMMEDIATE
                 ? Runnable::run
-                : workers.computeIfAbsent(new Workers(client.user(), lane), key -> threads(lane));
+                : attempt -> operation.enqueue(
+                        attempt,
+                        threads(client, lane),
+                        canceled -> threads(client, Dispatcher.Lane.CANCELED).execute(canceled));
     }
 
     boolean allowsLargeMessages(Client client) {

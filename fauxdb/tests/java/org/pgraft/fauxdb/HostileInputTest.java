@@ -4,14 +4,15 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.pgraft.fauxdb.harness.Wire.bytes;
+import static org.pgraft.fauxdb.harness.Wire.connect;
+import static org.pgraft.fauxdb.harness.Wire.reply;
 
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.IndexOptions;
 import java.io.IOException;
 import java.net.Socket;
-import java.net.SocketException;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -20,10 +21,9 @@ import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.bson.BsonInt32;
 import org.bson.BsonString;
-import org.bson.RawBsonDocument;
-import org.bson.codecs.BsonDocumentCodec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.pgraft.fauxdb.harness.Wire;
 import org.pgraft.fauxdb.harness.WithServer;
 
 /** Whatever a client sends, FauxDB answers or closes that connection, and keeps serving the others. */
@@ -38,50 +38,12 @@ final class HostileInputTest extends WithServer {
                 FAUXDB.log().substring(logStart));
     }
 
-    private static ByteBuffer bytes(int length) {
-        return ByteBuffer.allocate(length).order(ByteOrder.LITTLE_ENDIAN);
-    }
-
-    private static byte[] message(ByteBuffer body) {
-        return bytes(21 + body.remaining())
-                .putInt(21 + body.remaining())
-                .putInt(1)
-                .putInt(0)
-                .putInt(2013)
-                .putInt(0)
-                .put((byte) 0)
-                .put(body)
-                .array();
-    }
-
     private byte[] message(BsonDocument command) {
-        return message(
-                new RawBsonDocument(command.append("$db", new BsonString(database.getName())), new BsonDocumentCodec())
-                        .getByteBuffer()
-                        .asNIO());
-    }
-
-    private static Socket connect() throws IOException {
-        Socket socket = new Socket("127.0.0.1", FAUXDB.port());
-        socket.setSoTimeout(60_000);
-        return socket;
-    }
-
-    /** The reply; null if the server has closed the connection. */
-    private static BsonDocument reply(Socket socket) throws IOException {
-        try {
-            byte[] header = socket.getInputStream().readNBytes(21);
-            return header.length < 21
-                    ? null
-                    : new RawBsonDocument(socket.getInputStream()
-                            .readNBytes(bytes(21).put(header).getInt(0) - 21));
-        } catch (SocketException e) {
-            return null;
-        }
+        return Wire.message(database.getName(), command);
     }
 
     private static BsonDocument send(byte[] message) throws IOException {
-        try (Socket socket = connect()) {
+        try (Socket socket = connect(FAUXDB)) {
             socket.getOutputStream().write(message);
             return reply(socket);
         }
@@ -108,7 +70,7 @@ final class HostileInputTest extends WithServer {
         byte[] valid = message(json("{find: 'items', filter: {a: {$in: [1, 'b', BinData(0, 'AQID'), /c/, {d:"
                 + " [NumberDecimal('1')]}]}}, sort: {a: 1}, limit: 1}"));
         items.insertOne(json("{a: 1}"));
-        try (Socket socket = connect()) {
+        try (Socket socket = connect(FAUXDB)) {
             for (int length = 21; length < valid.length; length++) {
                 socket.getOutputStream()
                         .write(bytes(length)
@@ -146,7 +108,7 @@ final class HostileInputTest extends WithServer {
         }
         assertEquals(
                 "Overflow",
-                send(message(nested.putInt(5).clear())).getString("codeName").getValue());
+                send(Wire.message(nested.putInt(5).clear())).getString("codeName").getValue());
         assertEquals(
                 15,
                 code(() -> items.updateOne(
@@ -220,7 +182,7 @@ final class HostileInputTest extends WithServer {
         List<Socket> sockets = new ArrayList<>();
         try {
             for (int i = 0; i < 3000; i++) {
-                sockets.add(connect());
+                sockets.add(connect(FAUXDB));
                 // Every tenth client announces the largest message.
                 sockets.get(i)
                         .getOutputStream()

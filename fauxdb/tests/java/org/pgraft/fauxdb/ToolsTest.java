@@ -100,8 +100,10 @@ class ToolsTest extends WithServer {
                 print(db.version(), db.getCollectionNames()[0], db.items.findOne({n: {$gt: 1}}).n,
                     db.items.countDocuments(), db.items.getIndexes().length, db.items.stats().count,
                     db.items.totalSize() > 0, db.stats().objects, rs.status().set, db.items.find().explain().ok);
+                print(db.currentOp({ns: 'admin.$cmd.aggregate'}).inprog[0].op, db.killOp(0).info);
                 """, "--eval", "show dbs");
         assertTrue(output.contains("5.0.0 items 3 2 2 2 true 2 pgraft 1"), output);
+        assertTrue(output.contains("command attempting to kill op"), output);
         assertTrue(output.contains(database.getName() + " "), output);
     }
 }

@@ -117,6 +117,23 @@ final class WriteConcernTest {
     }
 
     @Test
+    void when_a_write_is_killed_while_it_waits_for_standbys_then_it_reports_that_it_has_committed() {
+        CompletableFuture<Document> reply = CompletableFuture.supplyAsync(
+                () -> shop.runCommand(Document.parse("{insert: 'items', documents: [{}], writeConcern: {w: 2}}")));
+        awaitWaiting(1);
+
+        MongoDatabase admin = client.getDatabase("admin");
+        Document write = admin.runCommand(Document.parse("{currentOp: 1, ns: 'shop.items'}"))
+                .getList("inprog", Document.class)
+                .get(0);
+        admin.runCommand(new Document("killOp", 1).append("op", write.get("opid")));
+
+        assertEquals(1, reply.join().get("n"));
+        assertEquals(11601, reply.join().getEmbedded(List.of("writeConcernError", "code"), Integer.class));
+        awaitWaiting(0);
+    }
+
+    @Test
     void when_the_server_has_asynchronous_commits_then_a_journaled_write_still_survives_a_crash() {
         items.insertOne(new Document("_id", 1));
         POSTGRES.sql("CHECKPOINT");
