@@ -1,6 +1,5 @@
 package org.pgraft.fauxdb.bson;
 
-import de.bwaldvogel.mongo.bson.Decimal128;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.util.ArrayList;
@@ -64,15 +63,30 @@ public record Fields(String context, Document document) {
                 : Values.isTrue(value instanceof Number ? value : typed(name, value, Boolean.class, "bool"));
     }
 
-    /** A number that must not be negative. */
+    /** Like {@link #flag}, for the options for which MongoDB accepts no number. */
+    public boolean strictFlag(String name, boolean otherwise) {
+        return has(name) ? typed(name, get(name), Boolean.class, "bool") : otherwise;
+    }
+
+    /** A number that must not be negative. NaN is refused, because 0 often means "all" or "at once". */
     public long count(String name, long otherwise) {
-        Number number = has(name) ? typed(name, get(name), Number.class, "long") : Long.valueOf(otherwise);
-        // A decimal that is not finite has no long value.
-        long count = number instanceof Decimal128 && Values.decimal(number) == null ? -1 : number.longValue();
-        if (has(name) && (count < 0 || Values.isNaN(get(name)))) {
+        if (!has(name)) {
+            return otherwise;
+        }
+        long count = Numbers.lenient(typed(name, get(name), Number.class, "long"));
+        if (count < 0 || Values.isNaN(get(name))) {
             throw Code.BadValue.error("BSON field '" + name + "' value must be >= 0, actual value '" + get(name) + "'");
         }
         return count;
+    }
+
+    /** A number without a fraction. It can be negative. */
+    public long whole(String name, long otherwise) {
+        Long whole = has(name) ? Numbers.exact(typed(name, get(name), Number.class, "long")) : Long.valueOf(otherwise);
+        if (whole == null) {
+            throw Code.FailedToParse.error("BSON field '" + context + "." + name + "' must be a 64-bit integer");
+        }
+        return whole;
     }
 
     /** A number for which no default is safe. */

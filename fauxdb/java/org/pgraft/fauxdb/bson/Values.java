@@ -181,7 +181,7 @@ public final class Values {
     public static boolean isTrue(Object value) {
         return rank(value) != Rank.NULL
                 && !Boolean.FALSE.equals(value)
-                && !(value instanceof Number number && number.doubleValue() == 0);
+                && !(value instanceof Number number && number.doubleValue() == 0 && equal(number, 0));
     }
 
     private static int compareNumbers(Number a, Number b) {

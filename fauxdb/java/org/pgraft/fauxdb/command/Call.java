@@ -58,7 +58,7 @@ record Call(Services services, Client client, Request request, Work work, boolea
                 request.database(),
                 variables,
                 services.settings().stageMemory(),
-                fields().flag("allowDiskUse", true),
+                fields().strictFlag("allowDiskUse", true),
                 0);
     }
 

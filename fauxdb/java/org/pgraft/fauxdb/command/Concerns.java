@@ -98,6 +98,10 @@ final class Concerns {
 
     /** In milliseconds; 0 for no limit. */
     static long maxTime(Request request) {
-        return Math.min(request.fields().count("maxTimeMS", 0), Integer.MAX_VALUE);
+        long millis = request.fields().count("maxTimeMS", 0);
+        if (millis > Integer.MAX_VALUE || (request.body().get("maxTimeMS") instanceof Double real && real != millis)) {
+            throw Code.BadValue.error("maxTimeMS must be a whole number from 0 to " + Integer.MAX_VALUE);
+        }
+        return millis;
     }
 }

@@ -218,6 +218,8 @@ public final class Dispatcher {
         if (command.kind() != Kind.OPEN && services.settings().authentication() && !client.isLoggedIn()) {
             throw Code.Unauthorized.error("command " + request.name() + " requires authentication");
         }
+        // An invalid limit must fail before a commit, not in the wait for its write concern.
+        Concerns.maxTime(request);
         boolean writes = writes(command, request);
         if (writes || request.inTransaction() || command.kind() == Kind.READ) {
             Concerns.checkRole(

@@ -34,9 +34,8 @@ final class Reads {
 
     private static Query query(Call call, String filter, Variables variables) {
         Fields fields = call.fields();
-        long limit = fields.get("limit") instanceof Number number
-                        && call.request().name().equals("count")
-                ? Math.abs(number.longValue())
+        long limit = call.request().name().equals("count") && fields.whole("limit", 0) != Long.MIN_VALUE
+                ? Math.abs(fields.whole("limit", 0))
                 : fields.count("limit", 0);
         Query query = call.query(fields, filter, variables);
         return new Query(query.filter(), query.sort(), fields.count("skip", 0), limit <= 0 ? Query.NO_LIMIT : limit);
@@ -98,7 +97,7 @@ final class Reads {
                         call.request().namespace().toString(),
                         documents,
                         fields.count("batchSize", Call.FIRST_BATCH),
-                        fields.flag("singleBatch", false));
+                        fields.strictFlag("singleBatch", false));
     }
 
     static Document count(Call call) {

@@ -41,7 +41,7 @@ final class Writes {
 
     private Writes(Call call) {
         this.call = call;
-        ordered = call.fields().flag("ordered", true) || call.request().inTransaction();
+        ordered = call.fields().strictFlag("ordered", true) || call.request().inTransaction();
         // An invalid name is an error of the command, not of its first statement.
         call.request().namespace();
     }
@@ -161,7 +161,8 @@ final class Writes {
             Fields statement = new Fields("update", Bson.decode(statements.get(i))).allow(UPDATE_FIELDS);
             Fields.of("q", statement.required("q"));
             try {
-                Updated updated = writes.upserting(statement.flag("upsert", false), () -> writes.update(statement));
+                Updated updated =
+                        writes.upserting(statement.strictFlag("upsert", false), () -> writes.update(statement));
                 writes.count += updated.inserted == null ? updated.matched : 1;
                 modified += updated.modified;
                 if (updated.inserted != null) {
@@ -202,11 +203,11 @@ final class Writes {
         Query query = call.query(statement, "q", variables);
         Filter filter = query.filter();
         Update update = parseUpdate(statement, "u", filter, variables);
-        boolean multi = statement.flag("multi", false);
+        boolean multi = statement.strictFlag("multi", false);
         if (multi && update.isReplacement()) {
             throw Code.FailedToParse.error("multi update is not supported for replacement-style update");
         }
-        Collection collection = call.target(statement.flag("upsert", false));
+        Collection collection = call.target(statement.strictFlag("upsert", false));
         int[] counts = {0, 0};
         if (collection != null) {
             try (Stream<Row> rows = multi ? collection.find(Query.of(filter)) : Stream.empty()) {
@@ -222,7 +223,7 @@ final class Writes {
         return new Updated(
                 counts[0],
                 counts[1],
-                counts[0] == 0 && statement.flag("upsert", false) ? upsert(collection, update) : null);
+                counts[0] == 0 && statement.strictFlag("upsert", false) ? upsert(collection, update) : null);
     }
 
     private static Document upsert(Collection collection, Update update) {
@@ -237,7 +238,7 @@ final class Writes {
         for (int i = 0; i < statements.size() && writes.proceeds(); i++) {
             Fields statement = new Fields("delete", Bson.decode(statements.get(i))).allow(DELETE_FIELDS);
             Fields.of("q", statement.required("q"));
-            if (statement.count("limit", 2) > 1) {
+            if (!Set.of(0L, 1L).contains(statement.whole("limit", 2))) {
                 throw Code.FailedToParse.error("The limit field in delete objects must be 0 or 1");
             }
             try {

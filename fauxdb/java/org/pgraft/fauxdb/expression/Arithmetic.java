@@ -9,7 +9,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BinaryOperator;
 import java.util.function.DoubleBinaryOperator;
+import java.util.function.LongBinaryOperator;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /**
@@ -36,17 +38,26 @@ public final class Arithmetic {
         throw Code.TypeMismatch.error("arithmetic only supports numeric types, not " + Values.type(value));
     }
 
-    static Decimal128 decimal128(BigDecimal value) {
+    /** @param sign decides whether a zero is negative */
+    static Decimal128 decimal128(BigDecimal value, double sign) {
         try {
             org.bson.types.Decimal128 decimal = new org.bson.types.Decimal128(value.round(MathContext.DECIMAL128));
-            return new Decimal128(decimal.getLow(), decimal.getHigh());
+            boolean negativeZero = value.signum() == 0 && Math.copySign(1, sign) < 0;
+            return new Decimal128(decimal.getLow(), decimal.getHigh() | (negativeZero ? Long.MIN_VALUE : 0));
         } catch (NumberFormatException e) {
             throw Code.Overflow.error("number is out of range for a decimal");
         }
     }
 
+    /** Like {@link Math#signum}, which keeps the sign of a zero. */
+    static double sign(Number number) {
+        return number instanceof Decimal128 decimal
+                ? Math.copySign(Values.isTrue(decimal) ? 1.0 : 0.0, (double) decimal.getHigh())
+                : Math.signum(number.doubleValue());
+    }
+
     /** A finite number as an operand of decimal arithmetic. A double counts with 15 digits. */
-    static BigDecimal operand(Number number) {
+    public static BigDecimal operand(Number number) {
         if (!(number instanceof Double) || number.doubleValue() == 0) {
             return Values.decimal(number);
         }
@@ -70,7 +81,7 @@ public final class Arithmetic {
             if (Values.decimal(a) == null || Values.decimal(b) == null) {
                 throw Code.unsupported("decimal arithmetic with NaN or infinity");
             }
-            return decimal128(exact.apply(operand(a), operand(b)));
+            return decimal128(exact.apply(operand(a), operand(b)), inexact.applyAsDouble(sign(a), sign(b)));
         }
         if (a instanceof Double || b instanceof Double) {
             return inexact.applyAsDouble(a.doubleValue(), b.doubleValue());
@@ -91,30 +102,42 @@ public final class Arithmetic {
         return compute(a, b, (x, y) -> x * y, BigDecimal::multiply);
     }
 
-    static Object add(List<Object> values) {
-        List<Object> dates = values.stream().filter(Instant.class::isInstance).toList();
-        if (dates.size() > 1) {
-            throw Code.TypeMismatch.error("only one date allowed in an $add expression");
+    static Object abs(Object value) {
+        if (value instanceof Long whole && whole == Long.MIN_VALUE) {
+            throw Code.Overflow.error("can't take $abs of the smallest long");
         }
-        Object sum =
-                values.stream().filter(value -> !(value instanceof Instant)).reduce(0, Arithmetic::sum);
-        return dates.isEmpty() ? sum : ((Instant) dates.get(0)).plusMillis(millis(sum));
+        return multiply(value, Math.copySign(1, sign(number(value))) < 0 ? -1 : 1);
     }
 
-    private static long millis(Object value) {
-        BigDecimal millis = Values.decimal(number(value));
-        if (millis == null || millis.abs().compareTo(BigDecimal.valueOf(Long.MAX_VALUE / 4)) > 0) {
+    /** From a date on, each operand is rounded to milliseconds. */
+    static Object add(List<Object> values) {
+        Object sum = 0;
+        for (Object value : values) {
+            sum = sum instanceof Instant date
+                    ? move(date, value, Math::addExact)
+                    : value instanceof Instant date ? move(date, sum, Math::addExact) : sum(sum, value);
+        }
+        return sum;
+    }
+
+    private static Instant move(Instant date, Object amount, LongBinaryOperator operator) {
+        Long millis = Numbers.round(
+                number(amount), amount instanceof Decimal128 ? RoundingMode.HALF_EVEN : RoundingMode.HALF_UP);
+        if (millis == null) {
             throw Code.Overflow.error("date overflow");
         }
-        return millis.setScale(0, value instanceof Decimal128 ? RoundingMode.HALF_EVEN : RoundingMode.HALF_UP)
-                .longValue();
+        try {
+            return Instant.ofEpochMilli(operator.applyAsLong(date.toEpochMilli(), millis));
+        } catch (ArithmeticException e) {
+            throw Code.Overflow.error("date overflow");
+        }
     }
 
     static Object subtract(Object a, Object b) {
         if (a instanceof Instant date) {
             return b instanceof Instant other
                     ? (Object) (date.toEpochMilli() - other.toEpochMilli())
-                    : date.minusMillis(millis(b));
+                    : move(date, b, Math::subtractExact);
         }
         return compute(a, b, (x, y) -> x - y, BigDecimal::subtract);
     }
@@ -128,7 +151,7 @@ public final class Arithmetic {
     static Object divide(Object a, Object b) {
         checkDivisor(b);
         return a instanceof Decimal128 || b instanceof Decimal128
-                ? compute(a, b, null, (x, y) -> x.divide(y, MathContext.DECIMAL128))
+                ? compute(a, b, (x, y) -> x / y, (x, y) -> x.divide(y, MathContext.DECIMAL128))
                 : number(a).doubleValue() / number(b).doubleValue();
     }
 
@@ -141,10 +164,14 @@ public final class Arithmetic {
         if (number(base) instanceof Decimal128 || number(exponent) instanceof Decimal128) {
             throw Code.unsupported("$pow for decimals");
         }
-        if (Values.equal(base, 0) && Values.compare(exponent, 0) < 0) {
+        double x = number(base).doubleValue();
+        double y = number(exponent).doubleValue();
+        if (x == 0 && y < 0) {
             throw Code.BadValue.error("$pow cannot take a base of 0 and a negative exponent");
         }
-        double power = Math.pow(number(base).doubleValue(), number(exponent).doubleValue());
+        // Java differs from C for infinity and NaN. A large odd exponent is even as a double.
+        boolean odd = exponent instanceof Long whole && whole % 2 != 0 && !(base instanceof Double);
+        double power = x == 1 || (x == -1 && Double.isInfinite(y)) ? 1 : x == -1 && odd ? -1 : Math.pow(x, y);
         if (base instanceof Double
                 || exponent instanceof Double
                 || Math.abs(power) > 0x1p64
@@ -162,7 +189,12 @@ public final class Arithmetic {
             throw Code.BadValue.error("the number of places must be from -20 to 100");
         }
         BigDecimal exact = Values.decimal(number(value));
-        if (exact == null) {
+        if (value instanceof Decimal128
+                && (mode == RoundingMode.FLOOR || mode == RoundingMode.CEILING)
+                && (exact == null || exact.setScale(0, mode).precision() > MathContext.DECIMAL128.getPrecision())) {
+            // As in MongoDB, the result must fit without an exponent.
+            return Decimal128.NaN;
+        } else if (exact == null) {
             return value;
         }
         if (value instanceof Double real) {
@@ -172,8 +204,13 @@ public final class Arithmetic {
                             .doubleValue(),
                     real);
         }
-        return value instanceof Decimal128
-                ? decimal128(exact.setScale(places, mode))
-                : integer(exact.setScale(places, mode), value instanceof Integer);
+        if (value instanceof Decimal128 decimal) {
+            return decimal128(exact.setScale(places, mode), sign(decimal));
+        }
+        Number rounded = integer(exact.setScale(places, mode), value instanceof Integer);
+        if (rounded instanceof Double) {
+            throw Code.Overflow.error("the rounded number is too large for a long");
+        }
+        return rounded;
     }
 }

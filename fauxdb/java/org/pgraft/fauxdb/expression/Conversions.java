@@ -1,5 +1,6 @@
 package org.pgraft.fauxdb.expression;
 
+import com.fasterxml.jackson.core.io.NumberOutput;
 import de.bwaldvogel.mongo.bson.Decimal128;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.ObjectId;
@@ -17,8 +18,8 @@ import org.pgraft.fauxdb.bson.Values;
 
 /** The expression operator {@code $convert} and its short forms. */
 final class Conversions {
-    private static final Map<Integer, String> TYPES =
-            Map.of(1, "double", 2, "string", 7, "objectId", 8, "bool", 9, "date", 16, "int", 18, "long", 19, "decimal");
+    private static final Map<Long, String> TYPES = Map.of(
+            1L, "double", 2L, "string", 7L, "objectId", 8L, "bool", 9L, "date", 16L, "int", 18L, "long", 19L, "decimal");
 
     private Conversions() {}
 
@@ -26,8 +27,8 @@ final class Conversions {
         if (!arguments.has("to")) {
             return arguments.has("input") ? null : arguments.get("onNull");
         }
-        String type = arguments.get("to") instanceof Number number
-                ? TYPES.getOrDefault(number.intValue(), "")
+        String type = arguments.get("to") instanceof Number
+                ? TYPES.getOrDefault(arguments.whole("to", 0), "")
                 : arguments.string("to");
         if (!TYPES.containsValue(type)) {
             throw Code.unsupported("$convert to the type " + arguments.get("to"));
@@ -55,15 +56,8 @@ final class Conversions {
                         case "int" ->
                             value instanceof Instant ? fail() : whole(value).intValueExact();
                         case "long" -> whole(value).longValueExact();
-                        case "double" ->
-                            value instanceof Number number
-                                    ? number.doubleValue()
-                                    : number(value).doubleValue();
-                        default ->
-                            Arithmetic.decimal128(
-                                    value instanceof Double real && Double.isFinite(real)
-                                            ? Arithmetic.operand(real)
-                                            : number(value));
+                        case "double" -> real(value);
+                        default -> decimal(value);
                     };
         } catch (IllegalArgumentException | ArithmeticException | ClassCastException e) {
             throw Code.ConversionFailure.error(
@@ -83,6 +77,24 @@ final class Conversions {
                         ? BigDecimal.valueOf(flag ? 1 : 0)
                         : Values.decimal(value instanceof Instant time ? (Number) time.toEpochMilli() : (Number) value);
         return number == null || Math.abs(number.scale()) > 7000 ? fail() : number;
+    }
+
+    private static double real(Object value) {
+        if (!(value instanceof Decimal128 decimal)) {
+            return number(value).doubleValue();
+        }
+        double real = Math.copySign(decimal.doubleValue(), Arithmetic.sign(decimal));
+        boolean outOfRange = (real == 0 || Double.isInfinite(real)) && !Values.equal(real, decimal);
+        return outOfRange ? fail() : real;
+    }
+
+    private static Decimal128 decimal(Object value) {
+        if (!(value instanceof Double real)) {
+            return Arithmetic.decimal128(number(value), 1);
+        } else if (real.isInfinite()) {
+            return real < 0 ? Decimal128.NEGATIVE_INFINITY : Decimal128.POSITIVE_INFINITY;
+        }
+        return real.isNaN() ? Decimal128.NaN : Arithmetic.decimal128(Arithmetic.operand(real), real);
     }
 
     private static BigDecimal whole(Object value) {
@@ -107,7 +119,9 @@ final class Conversions {
 
     /** A finite double as C prints it with %g. From so many digits before the point, it has an exponent. */
     static String text(double real, MathContext precision, int digits) {
-        BigDecimal value = Values.decimal(Math.abs(real)).round(precision).stripTrailingZeros();
+        BigDecimal value = new BigDecimal(NumberOutput.toString(Math.abs(real), true))
+                .round(precision)
+                .stripTrailingZeros();
         int exponent = value.precision() - value.scale() - 1;
         String sign = Math.copySign(1, real) < 0 ? "-" : "";
         return exponent >= -4 && exponent < digits

@@ -3,9 +3,9 @@ package org.pgraft.fauxdb.expression;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.time.DayOfWeek;
-import java.time.Duration;
 import java.time.LocalDate;
 import java.time.ZonedDateTime;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Fields;
@@ -49,7 +49,7 @@ final class DateParts {
                 .plusHours(small(arguments, "hour", 0))
                 .plusMinutes(small(arguments, "minute", 0))
                 .plusSeconds(Dates.whole(arguments, "second", 0))
-                .plus(Duration.ofMillis(Dates.whole(arguments, "millisecond", 0)))
+                .plus(Math.multiplyExact(Dates.whole(arguments, "millisecond", 0), 1000), ChronoUnit.MICROS)
                 .atZone(Dates.zone(arguments))
                 .withLaterOffsetAtOverlap();
     }

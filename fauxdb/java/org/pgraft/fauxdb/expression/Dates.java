@@ -24,6 +24,7 @@ import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /** The expression operators for dates. The default time zone is UTC. */
@@ -95,11 +96,11 @@ final class Dates {
 
     /** An argument that must be a whole number. */
     static long whole(Fields arguments, String name, long otherwise) {
-        if (arguments.document().getOrDefault(name, otherwise) instanceof Number number
-                && Values.equal(number, (long) number.doubleValue())) {
-            return (long) number.doubleValue();
+        Long whole = Numbers.exact(arguments.document().getOrDefault(name, otherwise));
+        if (whole == null) {
+            throw Code.BadValue.error("'" + name + "' of " + arguments.context() + " must be an integer");
         }
-        throw Code.BadValue.error("'" + name + "' of " + arguments.context() + " must be an integer");
+        return whole;
     }
 
     /** Runs an operator whose result is null if an argument is null. A resulting date must fit into BSON. */

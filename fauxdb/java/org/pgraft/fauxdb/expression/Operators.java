@@ -15,10 +15,13 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.function.IntPredicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /**
@@ -58,13 +61,7 @@ public final class Operators {
         nullable("$divide", 2, 2, values -> Arithmetic.divide(values.get(0), values.get(1)));
         nullable("$mod", 2, 2, values -> Arithmetic.mod(values.get(0), values.get(1)));
         nullable("$pow", 2, 2, values -> Arithmetic.pow(values.get(0), values.get(1)));
-        nullable(
-                "$abs",
-                1,
-                1,
-                values -> Values.compare(values.get(0), 0) < 0
-                        ? Arithmetic.multiply(values.get(0), -1)
-                        : Arithmetic.multiply(values.get(0), 1));
+        nullable("$abs", 1, 1, values -> Arithmetic.abs(values.get(0)));
         Arithmetic.ROUNDINGS.forEach((name, mode) -> numeric(
                 name,
                 1,
@@ -110,34 +107,34 @@ public final class Operators {
                 values -> array("$in", values.get(1)).stream().anyMatch(value -> compare(value, values.get(0)) == 0));
         nullable("$first", 1, 1, values -> library("$arrayElemAt", List.of(values.get(0), 0)));
         nullable("$last", 1, 1, values -> library("$arrayElemAt", List.of(values.get(0), -1)));
-        nullable("$arrayElemAt", 2, 2, values -> library("$arrayElemAt", withIntegers(values)));
-        add("$indexOfArray", 2, 4, values -> {
-            if (!isNull(values.get(0))) {
-                values.stream().skip(2).forEach(Operators::integer);
-            }
-            return library("$indexOfArray", values);
-        });
+        nullable("$arrayElemAt", 2, 2, values -> library("$arrayElemAt", withIntegers(values, 1)));
+        add("$indexOfArray", 2, 4, values -> isNull(values.get(0)) ? null : indexOf(values));
         add("$slice", 2, 3, Operators::slice);
-        add("$range", 2, 3, values -> {
-            if (((double) integer(values.get(1)) - integer(values.get(0)))
-                            / (values.size() > 2 ? integer(values.get(2)) : 1)
-                    > 1_000_000) {
-                throw Code.ExceededMemoryLimit.error("$range would have more than 1000000 elements");
-            }
-            return library("$range", values);
-        });
+        add("$range", 2, 3, Operators::range);
         Stream.of("$arrayToObject", "$objectToArray", "$reverseArray")
                 .forEach(name -> nullable(name, 1, 1, values -> library(name, values)));
-        Stream.of(
-                        "$size",
-                        "$anyElementTrue",
-                        "$allElementsTrue",
-                        "$concatArrays",
-                        "$setEquals",
-                        "$setIsSubset",
-                        "$concat",
-                        "$strLenBytes")
+        Stream.of("$size", "$concatArrays", "$concat", "$strLenBytes")
                 .forEach(name -> add(name, 0, ANY, values -> library(name, values)));
+        add(
+                "$anyElementTrue",
+                1,
+                1,
+                values -> array("$anyElementTrue", values.get(0)).stream().anyMatch(Values::isTrue));
+        add(
+                "$allElementsTrue",
+                1,
+                1,
+                values -> array("$allElementsTrue", values.get(0)).stream().allMatch(Values::isTrue));
+        add("$setEquals", 2, ANY, values -> {
+            Set<Object> first = sorted(array("$setEquals", values.get(0)));
+            return values.stream().skip(1).allMatch(other -> first.equals(sorted(array("$setEquals", other))));
+        });
+        add(
+                "$setIsSubset",
+                2,
+                2,
+                values -> sorted(array("$setIsSubset", values.get(1)))
+                        .containsAll(array("$setIsSubset", values.get(0))));
         Stream.of("$setUnion", "$setIntersection").forEach(name -> add(name, 0, ANY, values -> set(name, values)));
         nullable("$setDifference", 2, 2, values -> {
             Set<Object> seen = sorted(array("$setDifference", values.get(1)));
@@ -156,7 +153,11 @@ public final class Operators {
         Stream.of("$substr", "$substrBytes", "$substrCP")
                 .forEach(name -> add(name, 3, 3, values -> Strings.substring(name.endsWith("CP"), values)));
         add("$strLenCP", 1, 1, values -> Strings.length(values.get(0)));
-        add("$indexOfBytes", 2, 4, values -> isNull(values.get(0)) ? null : library("$indexOfBytes", values));
+        add(
+                "$indexOfBytes",
+                2,
+                4,
+                values -> isNull(values.get(0)) ? null : library("$indexOfBytes", withIntegers(values, 2)));
         add("$indexOfCP", 2, 4, Strings::indexOf);
         add("$toLower", 1, 1, values -> Strings.changeCase(values.get(0), false));
         add("$toUpper", 1, 1, values -> Strings.changeCase(values.get(0), true));
@@ -312,30 +313,71 @@ public final class Operators {
     }
 
     static int integer(Object value) {
-        if (value instanceof Number number && number.doubleValue() == (int) number.doubleValue()) {
-            return (int) number.doubleValue();
+        Integer whole = Numbers.exactInt(value);
+        if (whole == null) {
+            throw Code.BadValue.error(
+                    "expected a 32-bit integer, not " + (value instanceof Number ? value : Values.type(value)));
         }
-        throw Code.BadValue.error(
-                "expected a 32-bit integer, not " + (value instanceof Number ? value : Values.type(value)));
+        return whole;
     }
 
-    private static List<Object> withIntegers(List<Object> values) {
-        return Stream.concat(Stream.of(values.get(0)), values.stream().skip(1).map(Operators::integer))
+    /** The arguments from a position on must be integers. */
+    private static List<Object> withIntegers(List<Object> values, int first) {
+        return Stream.concat(
+                        values.stream().limit(first),
+                        values.stream().skip(first).map(Operators::integer))
                 .toList();
+    }
+
+    private static int indexOf(List<Object> values) {
+        List<?> list = array("$indexOfArray", values.get(0));
+        int start = values.size() > 2 ? integer(values.get(2)) : 0;
+        int end = values.size() > 3 ? integer(values.get(3)) : list.size();
+        if (start < 0 || end < 0) {
+            throw Code.BadValue.error("the start and the end of a search must not be negative");
+        }
+        return IntStream.range(start, Math.min(end, list.size()))
+                .filter(i -> compare(list.get(i), values.get(1)) == 0)
+                .findFirst()
+                .orElse(-1);
     }
 
     private static Object slice(List<Object> values) {
         if (isNull(values.get(0)) || isNull(values.get(1))) {
             return null;
         }
-        array("$slice", values.get(0));
-        integer(values.get(1));
-        if (values.size() == 3 && isNull(values.get(2))) {
+        List<?> list = array("$slice", values.get(0));
+        int position = integer(values.get(1));
+        if (values.size() == 2) {
+            return slice(list, Math.min(position, 0), Math.abs((long) position));
+        } else if (isNull(values.get(2))) {
             return null;
-        } else if (values.size() == 3 && integer(values.get(2)) <= 0) {
+        } else if (integer(values.get(2)) <= 0) {
             throw new MongoServerError(28729, "Third argument to $slice must be positive: " + values.get(2));
         }
-        return library("$slice", withIntegers(values));
+        return slice(list, position, integer(values.get(2)));
+    }
+
+    /** @param start counts from the end if it is negative */
+    public static List<?> slice(List<?> list, long start, long count) {
+        return list.stream()
+                .skip(start < 0 ? Math.max(0, list.size() + start) : start)
+                .limit(count)
+                .toList();
+    }
+
+    private static Object range(List<Object> values) {
+        long start = integer(values.get(0));
+        long end = integer(values.get(1));
+        long step = values.size() > 2 ? integer(values.get(2)) : 1;
+        if (step == 0) {
+            throw new MongoServerError(34449, "$range requires a non-zero step value");
+        } else if ((end - start) / step > 1_000_000) {
+            throw Code.ExceededMemoryLimit.error("$range would have more than 1000000 elements");
+        }
+        return LongStream.iterate(start, next -> step > 0 ? next < end : next > end, next -> next + step)
+                .mapToObj(next -> (int) next)
+                .toList();
     }
 
     /** The elements of a single array, or else the arguments. */

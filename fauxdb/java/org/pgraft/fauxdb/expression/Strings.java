@@ -1,6 +1,7 @@
 package org.pgraft.fauxdb.expression;
 
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
+import de.bwaldvogel.mongo.bson.Decimal128;
 import de.bwaldvogel.mongo.bson.Document;
 import java.math.MathContext;
 import java.math.RoundingMode;
@@ -10,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /** The expression operators for strings. */
@@ -42,12 +44,10 @@ final class Strings {
         return new String(text);
     }
 
-    /** No string is longer than an int can count. */
+    /** No string is longer than an int can count. As in MongoDB, a decimal beyond a long counts as negative. */
     private static Object whole(Object number) {
-        Object whole =
-                Arithmetic.round(number, 0, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
-        double value = ((Number) whole).doubleValue();
-        return Math.abs(value) <= 0x1p63 ? (Object) (int) value : whole;
+        Long whole = Numbers.round(number, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
+        return whole != null ? (Object) (int) whole.doubleValue() : number instanceof Decimal128 ? (Object) (-1) : number;
     }
 
     static String substring(boolean codePoints, List<Object> values) {

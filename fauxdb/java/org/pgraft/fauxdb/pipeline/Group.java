@@ -121,6 +121,11 @@ final class Group implements Pipeline.Stage {
         }
         Document choice = new Document("branches", branches);
         if (fields.document().containsKey("default")) {
+            if (bounds.size() > 1
+                    && Values.compare(fields.get("default"), bounds.get(0)) >= 0
+                    && Values.compare(fields.get("default"), bounds.get(bounds.size() - 1)) < 0) {
+                throw Code.BadValue.error("the default of $bucket must be outside its boundaries");
+            }
             choice.put("default", new Document("$literal", fields.get("default")));
         }
         return new Group(

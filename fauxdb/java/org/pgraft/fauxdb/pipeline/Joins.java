@@ -10,6 +10,7 @@ import java.util.TreeSet;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.pipeline.Pipeline.Stage;
@@ -70,12 +71,16 @@ final class Joins {
         Path to = Path.strict(fields.string("connectToField"));
         Filter restriction = FilterParser.parse(fields.document("restrictSearchWithMatch"), context.variables())
                 .refuseSearch("$graphLookup");
+        long maxDepth = fields.whole("maxDepth", Long.MAX_VALUE);
+        if (maxDepth < 0) {
+            throw Code.BadValue.error("maxDepth of $graphLookup must not be negative");
+        }
         return documents -> documents.map(document -> {
             Memory memory = context.memory("$graphLookup");
             Set<Object> seen = new TreeSet<>(Values::compare);
             List<Document> reached = new ArrayList<>();
             List<Object> frontier = Path.ID.values(new Document("_id", start.evaluate(document)));
-            for (long depth = 0; depth <= fields.count("maxDepth", Long.MAX_VALUE) && !frontier.isEmpty(); depth++) {
+            for (long depth = 0; depth <= maxDepth && !frontier.isEmpty(); depth++) {
                 Query query = Query.of(new Filter.And(List.of(
                         FilterParser.in(to, frontier),
                         // Unlike in a filter, null does not match a missing field.

@@ -11,6 +11,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
@@ -290,10 +291,9 @@ public final class Pipeline {
     }
 
     private long count(int position, long least) {
-        if (sources.get(position).getValue() instanceof Number number
-                && number.longValue() >= least
-                && number.doubleValue() == (double) number.longValue()) {
-            return number.longValue();
+        Long count = Numbers.exact(sources.get(position).getValue());
+        if (count != null && count >= least) {
+            return count;
         }
         throw Code.BadValue.error(sources.get(position).getKey() + " needs a whole number of at least " + least);
     }

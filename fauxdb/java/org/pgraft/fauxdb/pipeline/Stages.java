@@ -65,6 +65,10 @@ final class Stages {
 
     /** One document at a time. Otherwise, an iterator would keep all combinations of several such stages in memory. */
     static Stage unwind(Object operand) {
+        if (operand instanceof Document options) {
+            // The library would accept any type.
+            new Fields("$unwind", options).strictFlag("preserveNullAndEmptyArrays", false);
+        }
         UnwindStage stage = new UnwindStage(operand);
         return documents -> {
             Iterator<Document> input = documents.iterator();

@@ -80,12 +80,14 @@ public final class Collation implements Comparator<Object> {
             throw Code.BadValue.error("Field 'strength' must be an integer 1 through 5. Got: " + strength);
         }
         collator.setStrength(strength == 5 ? Collator.IDENTICAL : (int) strength - 1);
-        collator.setCaseLevel(fields.flag("caseLevel", collator.isCaseLevel()));
-        collator.setNumericCollation(fields.flag("numericOrdering", false));
-        collator.setFrenchCollation(fields.flag("backwards", collator.isFrenchCollation()));
+        collator.setCaseLevel(fields.strictFlag("caseLevel", collator.isCaseLevel()));
+        collator.setNumericCollation(fields.strictFlag("numericOrdering", false));
+        collator.setFrenchCollation(fields.strictFlag("backwards", collator.isFrenchCollation()));
         if (fields.has("normalization")) {
             collator.setDecomposition(
-                    fields.flag("normalization", false) ? Collator.CANONICAL_DECOMPOSITION : Collator.NO_DECOMPOSITION);
+                    fields.strictFlag("normalization", false)
+                            ? Collator.CANONICAL_DECOMPOSITION
+                            : Collator.NO_DECOMPOSITION);
         }
         if (fields.has("caseFirst")) {
             collator.setUpperCaseFirst(

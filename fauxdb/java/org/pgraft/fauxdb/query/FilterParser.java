@@ -3,7 +3,6 @@ package org.pgraft.fauxdb.query;
 import de.bwaldvogel.mongo.bson.BsonRegularExpression;
 import de.bwaldvogel.mongo.bson.Document;
 import de.bwaldvogel.mongo.bson.ObjectId;
-import java.math.BigDecimal;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -11,11 +10,13 @@ import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.bson.BsonBinary;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Regex;
 import org.pgraft.fauxdb.geo.Proximity;
@@ -104,8 +105,8 @@ public final class FilterParser {
                                 case "$or" -> new Filter.Or(documents(name, value));
                                 case "$nor" -> new Filter.Not(new Filter.Or(documents(name, value)));
                                 case "$expr" -> expr(value);
-                                case "$comment", "$alwaysTrue" -> Filter.all();
-                                case "$alwaysFalse" -> new Filter.Not(Filter.all());
+                                case "$comment" -> Filter.all();
+                                case "$alwaysTrue", "$alwaysFalse" -> always(name, value);
                                 case "$jsonSchema" -> new Filter.Conforms(JsonSchema.parse(value));
                                 case "$text" -> new Filter.Text(TextSearch.parse(value));
                                 case "$where", "$sampleRate" -> throw Code.unsupported("the query operator " + name);
@@ -113,6 +114,13 @@ public final class FilterParser {
                             });
         }
         return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
+    }
+
+    private static Filter always(String operator, Object value) {
+        if (!Values.equal(value, 1)) {
+            throw Code.FailedToParse.error(operator + " must be an integer value of 1");
+        }
+        return operator.equals("$alwaysTrue") ? Filter.all() : new Filter.Not(Filter.all());
     }
 
     private List<Filter> documents(String operator, Object value) {
@@ -161,7 +169,7 @@ public final class FilterParser {
                                 .map(value -> allPart(path, value))
                                 .toList());
             case "$size" -> {
-                long size = wholeNumber(name, operand);
+                long size = wholeNumber(name, operand, Integer.MAX_VALUE);
                 yield new Filter.Other(path, false, value -> value instanceof List<?> list && list.size() == size);
             }
             case "$type" ->
@@ -198,13 +206,12 @@ public final class FilterParser {
         throw Code.BadValue.error(name + " needs an array");
     }
 
-    private static long wholeNumber(String name, Object operand) {
-        if (operand instanceof Number number
-                && number.doubleValue() == (double) number.longValue()
-                && number.longValue() >= 0) {
-            return number.longValue();
+    private static long wholeNumber(String name, Object operand, long largest) {
+        Long whole = Numbers.exact(operand);
+        if (whole == null || whole < 0 || whole > largest) {
+            throw Code.BadValue.error(name + " needs a whole number from 0 to " + largest);
         }
-        throw Code.BadValue.error(name + " needs a whole number that is not negative");
+        return whole;
     }
 
     /** A filter for fields that equal one of the values. Regular expressions are compared, not evaluated. */
@@ -261,7 +268,7 @@ public final class FilterParser {
     static Filter type(Path path, Object operand) {
         Set<String> names = new HashSet<>();
         for (Object type : operand instanceof List<?> list ? list : Collections.singletonList(operand)) {
-            int number = type instanceof Number n ? n.intValue() : 0;
+            int number = Objects.requireNonNullElse(Numbers.exactInt(type), 0);
             Object name = number == -1
                     ? "minKey"
                     : number == 127 ? "maxKey" : number > 0 && number < TYPES.size() ? TYPES.get(number) : type;
@@ -282,30 +289,29 @@ public final class FilterParser {
     }
 
     private static Filter mod(Path path, List<?> operands) {
-        if (operands.size() != 2
-                || !(operands.get(0) instanceof Number divisor)
-                || !(operands.get(1) instanceof Number remainder)) {
-            return fail("malformed mod, needs two numbers");
+        List<Long> numbers = operands.stream().map(Numbers::truncated).toList();
+        if (numbers.size() != 2 || numbers.contains(null)) {
+            return fail("malformed mod, needs two numbers in the range of a long");
         }
-        if (divisor.longValue() == 0) {
+        if (numbers.get(0) == 0) {
             return fail("divisor cannot be 0");
         }
-        return new Filter.Other(
-                path,
-                true,
-                value -> value instanceof Number number
-                        && Math.abs(number.doubleValue()) <= 0x1p63
-                        && number.longValue() % divisor.longValue() == remainder.longValue());
+        return new Filter.Other(path, true, value -> {
+            Long dividend = Numbers.truncated(value);
+            return dividend != null && dividend % numbers.get(0) == numbers.get(1);
+        });
     }
 
     private static Filter bits(Path path, String name, Object operand) {
         BigInteger mask = BigInteger.ZERO;
         if (operand instanceof List<?> positions) {
             for (Object position : positions) {
-                mask = mask.setBit((int) Math.min(wholeNumber(name, position), 1 << 16));
+                mask = mask.setBit((int) Math.min(wholeNumber(name, position, Integer.MAX_VALUE), 1 << 16));
             }
         } else {
-            mask = Bson.asBinary(operand) != null ? bitsOf(operand) : BigInteger.valueOf(wholeNumber(name, operand));
+            mask = Bson.asBinary(operand) != null
+                    ? bitsOf(operand)
+                    : BigInteger.valueOf(wholeNumber(name, operand, Long.MAX_VALUE));
         }
         BigInteger tested = mask;
         return new Filter.Other(path, true, value -> {
@@ -327,11 +333,7 @@ public final class FilterParser {
             }
             return new BigInteger(1, bigEndian);
         }
-        BigDecimal number = value instanceof Number n ? Values.decimal(n) : null;
-        return number != null
-                        && number.stripTrailingZeros().scale() <= 0
-                        && number.toBigInteger().bitLength() < 64
-                ? number.toBigInteger()
-                : null;
+        Long whole = Numbers.exact(value);
+        return whole == null ? null : BigInteger.valueOf(whole);
     }
 }

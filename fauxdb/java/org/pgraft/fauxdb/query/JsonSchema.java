@@ -13,7 +13,9 @@ import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Arithmetic;
 import org.pgraft.fauxdb.expression.Regex;
 
 /**
@@ -66,17 +68,18 @@ final class JsonSchema {
             }
             case "not" -> parse(schema.get(name)).negate();
 
-            case "minimum", "maximum" -> bound(name, schema.flag("exclusiveM" + name.substring(1), false));
+            case "minimum", "maximum" -> bound(name, schema.strictFlag("exclusiveM" + name.substring(1), false));
             case "exclusiveMinimum", "exclusiveMaximum" -> {
                 require(schema.has("m" + name.substring("exclusiveM".length())), name, "needs its bound");
                 yield ANY;
             }
             case "multipleOf" -> {
-                BigDecimal divisor = Values.decimal(number(name));
-                require(divisor != null && divisor.signum() > 0, name, "must have a positive value");
+                require(Values.decimal(number(name)) != null, name, "must be finite");
+                BigDecimal divisor = Arithmetic.operand(number(name));
+                require(divisor.signum() > 0, name, "must have a positive value");
                 yield value -> !(value instanceof Number number)
                         || (Values.decimal(number) != null
-                                && Values.decimal(number).remainder(divisor).signum() == 0);
+                                && Arithmetic.operand(number).remainder(divisor).signum() == 0);
             }
 
             case "minLength", "maxLength" -> size(name, String.class, text -> text.codePointCount(0, text.length()));
@@ -87,7 +90,7 @@ final class JsonSchema {
 
             case "minItems", "maxItems" -> size(name, List.class, list -> list.size());
             case "uniqueItems" ->
-                schema.flag(name, false)
+                schema.strictFlag(name, false)
                         ? value -> !(value instanceof List<?> list)
                                 || distinct(list).size() == list.size()
                         : ANY;
@@ -167,8 +170,8 @@ final class JsonSchema {
     }
 
     private <T> Predicate<Object> size(String name, Class<T> type, ToIntFunction<T> size) {
-        long bound = number(name).longValue();
-        require(bound >= 0 && Values.equal(bound, number(name)), name, "must be a whole number that is not negative");
+        Long bound = Numbers.exact(number(name));
+        require(bound != null && bound >= 0, name, "must be a whole number that is not negative");
         int forbidden = name.startsWith("min") ? -1 : 1;
         return value -> !type.isInstance(value) || Long.signum(size.applyAsInt(type.cast(value)) - bound) != forbidden;
     }

@@ -59,6 +59,9 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                     && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
                 throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
             }
+            if (operator.equals("$pop") && !Values.equal(operand, 1) && !Values.equal(operand, -1)) {
+                throw Code.FailedToParse.error("$pop expects 1 or -1 for the field " + name);
+            }
             if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
                 variables.collation().refuse("$sort in $push");
             }

@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.UnaryOperator;
-import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
+import org.pgraft.fauxdb.expression.Operators;
 
 /**
  * Keeps, removes or computes fields: the projection of {@code find}, and the stages {@code $project}, {@code $set} and
@@ -128,27 +129,21 @@ public final class Projection implements UnaryOperator<Document> {
         return elements.get(position);
     }
 
+    /** As in MongoDB, other operands belong to the expression with this name. */
     private static boolean isSlice(Object operand) {
         return operand instanceof Number
                 || (operand instanceof List<?> pair
                         && pair.size() == 2
-                        && pair.stream().allMatch(Number.class::isInstance));
+                        && pair.stream().allMatch(Number.class::isInstance)
+                        && Numbers.lenient((Number) pair.get(1)) > 0);
     }
 
     private static List<?> slice(List<?> list, Object operand) {
-        long skip = operand instanceof List<?> pair
-                ? ((Number) pair.get(0)).intValue()
-                : Math.min(((Number) operand).intValue(), 0);
-        long count = operand instanceof List<?> pair
-                ? ((Number) pair.get(1)).intValue()
-                : Math.abs((long) ((Number) operand).intValue());
-        if (operand instanceof List && count <= 0) {
-            throw Code.BadValue.error("$slice limit must be positive");
+        if (!(operand instanceof List<?> pair)) {
+            long count = Math.max(Integer.MIN_VALUE, Numbers.lenient((Number) operand));
+            return Operators.slice(list, Math.min(count, 0), Math.abs(count));
         }
-        return list.stream()
-                .skip(skip < 0 ? Math.max(0, list.size() + skip) : skip)
-                .limit(count)
-                .toList();
+        return Operators.slice(list, Numbers.lenient((Number) pair.get(0)), Numbers.lenient((Number) pair.get(1)));
     }
 
     private void decide(String name, boolean included) {

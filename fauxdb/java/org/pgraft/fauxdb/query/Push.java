@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /** The update operator {@code $push}. */
@@ -41,11 +42,12 @@ final class Push {
 
     /** The number in a clause, limited to the range from -size to size. The default is size. */
     private static int bounded(Document clauses, String name, int size) {
-        if (!(clauses.getOrDefault(name, size) instanceof Number number) || !Values.equal(number, number.longValue())) {
+        Long number = Numbers.exact(clauses.getOrDefault(name, size));
+        if (number == null) {
             throw Code.BadValue.error("The value for " + name + " must be an integer value but was given type: "
                     + Values.type(clauses.get(name)));
         }
-        return (int) Math.max(-size, Math.min(number.longValue(), size));
+        return (int) Math.max(-size, Math.min(number, size));
     }
 
     /** Unlike the sort of a query, this compares arrays as a whole. */

@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import org.pgraft.fauxdb.bson.Code;
+import org.pgraft.fauxdb.bson.Numbers;
 import org.pgraft.fauxdb.bson.Values;
 
 /** A sort order. An array sorts by its smallest element, or by its largest if the order is descending. */
@@ -27,7 +28,7 @@ public record Sort(List<Key> keys, Collation collation) implements Comparator<Do
                 keys.add(new Key(Metadata.parse(meta.get("$meta")).path(), true));
                 return;
             }
-            if (!(direction instanceof Number number) || Math.abs(number.doubleValue()) != 1) {
+            if (!(direction instanceof Number number) || Math.abs(Numbers.lenient(number)) != 1) {
                 throw new MongoServerError(
                         15975, "$sort key ordering must be 1 (for ascending) or -1 (for descending)");
             }

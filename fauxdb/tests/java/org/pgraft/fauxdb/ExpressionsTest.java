@@ -68,6 +68,17 @@ class ExpressionsTest extends WithServer {
     }
 
     @Test
+    void when_numbers_have_different_types_then_only_their_values_count() {
+        assertValue("1", "{$indexOfArray: [[1, 2], NumberLong(2)]}");
+        assertValue("[2]", "{$slice: [[1, 2], NumberDecimal('1.0'), 2147483647]}");
+        assertValue("false", "{$setIsSubset: [[NumberDecimal('1.0000000000000000000001')], [1]]}");
+        assertValue("NumberDecimal('-0')", "{$multiply: [0, NumberDecimal('-3')]}");
+        assertValue("{$date: '2024-03-30T12:00:00.002Z'}", "{$add: [0.5, '$at', 0.5]}");
+        assertEquals(2, code(() -> evaluate("{$indexOfBytes: ['abc', 'c', 1.5]}")));
+        assertEquals(2, code(() -> items.find(json("{a: {$size: NumberDecimal('NaN')}}")).first()));
+    }
+
+    @Test
     void when_an_array_is_sorted_then_its_values_or_their_fields_give_the_order() {
         assertValue("['a', 2, null]", "{$sortArray: {input: [2, null, 'a'], sortBy: -1}}");
         assertValue("[{n: 1}, {n: 2}]", "{$sortArray: {input: [{n: 2}, {n: 1}], sortBy: {n: 1}}}");

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 final class GrammarTest {
     /** They are random, read the clock, write elsewhere, or need a special index or server. Other tests have them. */
     private static final Set<String> ELSEWHERE = Set.of(
-            ("$rand $sample $currentDate $out $merge $text $meta $near $nearSphere $geoWithin $geoIntersects $geoNear"
+            ("$rand $currentDate $out $merge $text $meta $near $nearSphere $geoWithin $geoIntersects $geoNear"
                             + " $documents $collStats $indexStats $changeStream $natural $clusterTime")
                     .split(" "));
 

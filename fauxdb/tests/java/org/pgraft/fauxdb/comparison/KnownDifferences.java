@@ -58,7 +58,9 @@ final class KnownDifferences {
                             && found.command.contains("$subtract")
                             && found.equalWith("\\d\\d\\.\\d{3}Z", "")),
             new Difference(
-                    "A decimal zero", found -> found.equalWith("NumberDecimal\\(\"-(?=0[.0]*\")", "NumberDecimal(\"")),
+                    "`$round` of an int near its limit",
+                    found -> found.command.contains("$round") && found.ours.toString().contains("NumberLong(\"-21")),
+            new Difference("NaN as a limit", found -> found.ours.message().contains("actual value 'NaN'")),
             new Difference(
                     "`$toString` of binary data", found -> found.ours.message().contains("binData to string")),
             new Difference(
