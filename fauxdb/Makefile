@@ -24,11 +24,12 @@ REPLACED := org/postgresql/core/v3/ScramAuthenticator
 REPLACED_SHA256 := 9b777c82b607e778f4e24d066a5dacb852597d4185c6b83620d14e9becfc0e2c
 
 .DELETE_ON_ERROR:
-target/fauxdb.jar: pom.xml ../VERSION ../packaging/downloads.sha256 $(shell find java -type f)
+target/fauxdb.jar: Makefile pom.xml ../VERSION ../packaging/downloads.sha256 $(shell find java -type f)
 	@echo "building FauxDB"
 	@rm -rf target/lib
 	@$(MAVEN) -q -Dmaven.test.skip=true package
 	@../scripts/check_downloads target/lib/*.jar
+	@cd target/lib && $(JAVA_HOME)/bin/jar xf jna-*.jar com/sun/jna/linux-
 	@cd target && $(JAVA_HOME)/bin/jar xf lib/postgresql-*.jar $(REPLACED).class
 	@sha256sum --check --status <<<'$(REPLACED_SHA256) target/$(REPLACED).class' || { \
 		echo 'make: pgjdbc has changed $(REPLACED); see fauxdb/Makefile' >&2; exit 1; }
@@ -54,6 +55,7 @@ install: all ## install the command fauxdb (prefix=/usr/local, DESTDIR=DIR)
 	install -D -m 755 -t '$(sharedir)/bin' bin/fauxdb
 	install -D -m 644 -t '$(sharedir)/sql' sql/*.sql
 	install -D -m 644 -t '$(sharedir)/lib' target/lib/*.jar
+	set -e; for file in target/lib/com/sun/jna/*/*.so; do install -D -m 644 $$file '$(sharedir)'/$${file#target/}; done
 	install -m 644 target/fauxdb.jar '$(sharedir)/'
 	install -D -m 644 -t '$(DESTDIR)$(prefix)/share/man/man1' docs/fauxdb.1
 	install -d '$(DESTDIR)$(prefix)/bin'

@@ -156,7 +156,7 @@ public final class Dispatcher {
             }
         } catch (LockWaits.Blocked e) {
             throw e;
-        } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+        } catch (RuntimeException | Error e) {
             ERRORS.labels(label).inc();
             reply = watching ? Replies.streamFailure(e) : Replies.failure(e);
             if (e instanceof SqlFailure failure && failure.lostConnection()) {

@@ -71,7 +71,7 @@ final class Group {
             if (committing && !shared.commit()) {
                 return new Outcome(0, commands, workNanos);
             }
-        } catch (RuntimeException | VirtualMachineError e) {
+        } catch (RuntimeException | Error e) {
             if (committing) {
                 // The outcome is unknown, so only the drivers may repeat these writes.
                 return answer(start, reply -> {

@@ -70,7 +70,10 @@ public final class Replies {
             return Code.Overflow.error("the command is nested too deeply");
         }
         LoggerFactory.getLogger(Replies.class).warn("command failed unexpectedly", cause);
-        return Code.InternalError.error(cause.toString());
+        return Code.InternalError.error(
+                cause instanceof LinkageError
+                        ? "FauxDB could not load a library; check its log and its installation, and restart it: " + cause
+                        : cause.toString());
     }
 
     /** @param start when the command began; a change stream that starts at this time has the changes of the command */

@@ -25,7 +25,11 @@ public final class Root {
         String user = System.getProperty("fauxdb.user");
         if (user != null) {
             openJars();
-            new Root().become(user);
+            try {
+                new Root().become(user);
+            } catch (LinkageError e) {
+                throw new IOException("could not give up root: " + e + "; run this command as another user", e);
+            }
         }
     }
 

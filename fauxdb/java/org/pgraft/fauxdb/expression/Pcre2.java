@@ -12,8 +12,10 @@ import java.util.function.Supplier;
 import org.pgraft.fauxdb.cancel.Cancellation;
 
 /**
- * A search in one text with the library PCRE2, which MongoDB also uses; see pcre2api(3). To compile a usual pattern
- * takes microseconds, so each search does that, and no native memory outlives it. Offsets count bytes of UTF-8.
+ * A search in one text with the library PCRE2, which MongoDB also uses; see pcre2api(3). Offsets count bytes of UTF-8.
+ *
+ * <p>A compiled pattern is an array of Java, and each search works on a copy; see pcre2serialize(3). So no native
+ * memory outlives a search.
  *
  * <p>One thread uses an instance.
  */
@@ -45,7 +47,7 @@ final class Pcre2 implements AutoCloseable {
         return thread;
     });
 
-    /** On 64-bit systems, size_t is a long. */
+    /** On 64-bit systems, size_t and a pointer fit into a long. */
     private static final class Library {
         static {
             Native.register(Library.class, NativeLibrary.getInstance("libpcre2-8.so.0"));
@@ -60,6 +62,12 @@ final class Pcre2 implements AutoCloseable {
 
         static native Pointer pcre2_compile_8(
                 byte[] pattern, long length, int options, int[] error, long[] offset, Pointer context);
+
+        static native int pcre2_serialize_encode_8(long[] codes, int count, long[] bytes, long[] size, Pointer context);
+
+        static native int pcre2_serialize_decode_8(long[] codes, int count, byte[] bytes, Pointer context);
+
+        static native void pcre2_serialize_free_8(Pointer bytes);
 
         static native void pcre2_code_free_8(Pointer code);
 
@@ -88,26 +96,53 @@ final class Pcre2 implements AutoCloseable {
     private final long copy;
     private final int length;
 
-    /** Fails with MongoDB's error if the pattern is invalid. Both arrays must be valid UTF-8. */
-    Pcre2(byte[] pattern, int options, byte[] text) {
-        int[] error = new int[1];
-        Supplier<Pointer> compile = () -> Library.pcre2_compile_8(
-                pattern, pattern.length, options | UTF | NEVER_BACKSLASH_C, error, new long[1], null);
-        code = groups(pattern) <= FEW_GROUPS
-                ? compile.get()
-                : CompletableFuture.supplyAsync(compile, COMPILERS).join();
-        if (code == null) {
-            throw new MongoServerError(51091, "Regular expression is invalid: " + message(error[0]));
+    /**
+     * @param compiled a result of {@link #compile}; the library does not check it
+     * @param text valid UTF-8
+     */
+    Pcre2(byte[] compiled, byte[] text) {
+        long[] codes = new long[1];
+        if (Library.pcre2_serialize_decode_8(codes, 1, compiled, null) != 1) {
+            throw noMemory();
         }
+        code = new Pointer(codes[0]);
         length = text.length;
         data = Library.pcre2_match_data_create_from_pattern_8(code, null);
         // JNA would copy an array for each match.
         copy = Native.malloc(length + 1L);
         if (data == null || copy == 0) {
             close();
-            throw new OutOfMemoryError("no memory for a regular expression");
+            throw noMemory();
         }
         new Pointer(copy).write(0, text, 0, length);
+    }
+
+    /** Fails with MongoDB's error if the pattern is invalid. It must be valid UTF-8. */
+    static byte[] compile(byte[] pattern, int options) {
+        int[] error = new int[1];
+        Supplier<Pointer> compile = () -> Library.pcre2_compile_8(
+                pattern, pattern.length, options | UTF | NEVER_BACKSLASH_C, error, new long[1], null);
+        Pointer code = groups(pattern) <= FEW_GROUPS
+                ? compile.get()
+                : CompletableFuture.supplyAsync(compile, COMPILERS).join();
+        if (code == null) {
+            throw new MongoServerError(51091, "Regular expression is invalid: " + message(error[0]));
+        }
+        long[] bytes = new long[1];
+        long[] size = new long[1];
+        try {
+            if (Library.pcre2_serialize_encode_8(new long[] {Pointer.nativeValue(code)}, 1, bytes, size, null) != 1) {
+                throw noMemory();
+            }
+            return new Pointer(bytes[0]).getByteArray(0, (int) size[0]);
+        } finally {
+            Library.pcre2_serialize_free_8(new Pointer(bytes[0]));
+            Library.pcre2_code_free_8(code);
+        }
+    }
+
+    private static OutOfMemoryError noMemory() {
+        return new OutOfMemoryError("no memory for a regular expression");
     }
 
     private static int groups(byte[] pattern) {

@@ -6,6 +6,9 @@ import de.bwaldvogel.mongo.exception.MongoServerError;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.pgraft.fauxdb.bson.Code;
@@ -21,19 +24,38 @@ public final class Regex {
     private static final Pattern PLAIN_START = Pattern.compile(
             "(?:\\^|\\\\A)((?:[[\\p{L}\\d _/:@,=-]&&[\\x00-\\uffff]]|\\\\\\p{Punct}){0,200})(?![?*{]|\\\\[QE])");
 
+    /** Expressions, updates and the pipelines of {@code $lookup} ask for their patterns again for each document. */
+    private static final Map<List<String>, Regex> RECENT = new ConcurrentHashMap<>();
+
+    private static final AtomicLong RECENT_BYTES = new AtomicLong();
+    private static final long MAX_RECENT_BYTES = 4 << 20;
+
     private final BsonRegularExpression source;
-    private final byte[] pattern;
+    private final byte[] compiled;
     private final int flags;
 
     /** Fails if the pattern or the options are invalid. */
-    public Regex(String text, String options) {
+    public static Regex of(String text, String options) {
+        Regex regex = RECENT.get(List.of(text, options));
+        if (regex == null) {
+            regex = new Regex(text, options);
+            RECENT.put(List.of(text, options), regex);
+            if (RECENT_BYTES.addAndGet(regex.compiled.length + 2L * (text.length() + options.length()))
+                    > MAX_RECENT_BYTES) {
+                RECENT_BYTES.set(0);
+                RECENT.clear();
+            }
+        }
+        return regex;
+    }
+
+    private Regex(String text, String options) {
         if (text.length() > MAX_LENGTH || text.indexOf(0) >= 0) {
             throw Code.BadValue.error("a regular expression can have " + MAX_LENGTH + " characters, but no NUL");
         }
         source = new BsonRegularExpression(text, options);
-        pattern = text.getBytes(StandardCharsets.UTF_8);
         flags = options.chars().map(Regex::flag).reduce(0, (all, one) -> all | one);
-        new Pcre2(pattern, flags, new byte[0]).close();
+        compiled = Pcre2.compile(text.getBytes(StandardCharsets.UTF_8), flags);
     }
 
     private static int flag(int option) {
@@ -52,7 +74,7 @@ public final class Regex {
         if (Values.rank(value) != Values.Rank.STRING) {
             return Values.equal(value, source);
         }
-        try (Pcre2 search = new Pcre2(pattern, flags, Values.text(value).getBytes(StandardCharsets.UTF_8))) {
+        try (Pcre2 search = new Pcre2(compiled, Values.text(value).getBytes(StandardCharsets.UTF_8))) {
             return search.find(0);
         }
     }
@@ -65,7 +87,7 @@ public final class Regex {
         int next = 0;
         int counted = 0;
         int position = 0;
-        try (Pcre2 search = new Pcre2(pattern, flags, text)) {
+        try (Pcre2 search = new Pcre2(compiled, text)) {
             while (matches.size() < limit && (next < text.length || matches.isEmpty()) && search.find(next)) {
                 long[] offsets = search.offsets();
                 for (; counted < offsets[0]; counted++) {

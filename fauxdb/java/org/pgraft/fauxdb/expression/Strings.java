@@ -140,8 +140,8 @@ final class Strings {
     private static Regex regex(Fields arguments) {
         String options = arguments.string("options", "");
         return arguments.get("regex") instanceof BsonRegularExpression given
-                ? new Regex(given.getPattern(), given.getOptions() + options)
-                : new Regex(arguments.string("regex", "(?!)"), options);
+                ? Regex.of(given.getPattern(), given.getOptions() + options)
+                : Regex.of(arguments.string("regex", "(?!)"), options);
     }
 
     static boolean matches(Fields arguments) {

@@ -258,10 +258,10 @@ public final class FilterParser {
         }
         String flags = options == null ? "" : (String) options;
         if (pattern instanceof BsonRegularExpression regex) {
-            return new Filter.Matches(path, new Regex(regex.getPattern(), regex.getOptions() + flags));
+            return new Filter.Matches(path, Regex.of(regex.getPattern(), regex.getOptions() + flags));
         }
         return pattern instanceof String text
-                ? new Filter.Matches(path, new Regex(text, flags))
+                ? new Filter.Matches(path, Regex.of(text, flags))
                 : fail("$regex has to be a string");
     }
 

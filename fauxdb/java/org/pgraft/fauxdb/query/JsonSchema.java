@@ -84,7 +84,7 @@ final class JsonSchema {
 
             case "minLength", "maxLength" -> size(name, String.class, text -> text.codePointCount(0, text.length()));
             case "pattern" -> {
-                Regex regex = new Regex(schema.string(name), "");
+                Regex regex = Regex.of(schema.string(name), "");
                 yield value -> !(value instanceof String) || regex.accepts(value);
             }
 
@@ -112,7 +112,7 @@ final class JsonSchema {
             case "additionalProperties" -> {
                 Set<String> named = schema.document("properties").keySet();
                 List<Regex> patterns = schema.document("patternProperties").keySet().stream()
-                        .map(pattern -> new Regex(pattern, ""))
+                        .map(pattern -> Regex.of(pattern, ""))
                         .toList();
                 yield properties(
                         field -> !named.contains(field)
@@ -206,7 +206,7 @@ final class JsonSchema {
         Predicate<Object> test =
                 dependency && entry.getValue() instanceof List<?> names ? required(names) : parse(entry.getValue());
         if (keyword.equals("patternProperties")) {
-            return properties(new Regex(name, "")::accepts, test);
+            return properties(Regex.of(name, "")::accepts, test);
         }
         return value -> !(value instanceof Document document)
                 || !document.containsKey(name)

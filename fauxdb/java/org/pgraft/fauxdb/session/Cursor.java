@@ -138,7 +138,7 @@ final class Cursor {
             while (!caller.isCanceled() && (!ahead.isEmpty() || read())) {
                 file.add(ahead.poll());
             }
-        } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+        } catch (RuntimeException | Error e) {
             failure = e instanceof SqlFailure sql
                     ? sql.toError()
                     : e instanceof MongoServerError error ? error : Code.QueryPlanKilled.error("cursor failed: " + e);

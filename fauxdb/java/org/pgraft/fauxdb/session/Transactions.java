@@ -56,7 +56,7 @@ public final class Transactions {
         limit.acquire(user);
         try {
             connect(id, user);
-        } catch (RuntimeException | VirtualMachineError e) {
+        } catch (RuntimeException | Error e) {
             limit.release(user);
             throw e;
         }

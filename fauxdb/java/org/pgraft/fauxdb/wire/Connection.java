@@ -150,7 +150,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
     private void parse(Message complete) {
         try {
             submit(complete, complete.parse(), complete.id());
-        } catch (RuntimeException | OutOfMemoryError e) {
+        } catch (RuntimeException | Error e) {
             refuse(complete, e);
         }
     }
@@ -218,7 +218,7 @@ final class Connection extends ChannelInboundHandlerAdapter {
                         new Document(request.body()).append("topologyVersion", reply.get("topologyVersion")),
                         request.sequences());
             }
-        } catch (RuntimeException | OutOfMemoryError | StackOverflowError e) {
+        } catch (RuntimeException | Error e) {
             encoded = Bson.encode(Replies.failure(e));
         } finally {
             byte[] reply = encoded;

@@ -12,7 +12,7 @@ class RegexStackTest {
         try {
             return matchOnFullStack(pattern);
         } catch (StackOverflowError e) {
-            return new Regex(pattern, "").accepts("a");
+            return Regex.of(pattern, "").accepts("a");
         }
     }
 
@@ -21,8 +21,9 @@ class RegexStackTest {
         for (int groups : new int[] {16, 250}) {
             String pattern = "(".repeat(groups) + "a" + ")".repeat(groups);
             // Classes must not be initialized on a full stack.
-            assertTrue(new Regex(pattern, "").accepts("a"));
-            assertTrue(matchOnFullStack(pattern));
+            assertTrue(Regex.of(pattern, "").accepts("a"));
+            // A known pattern would not be compiled again.
+            assertTrue(matchOnFullStack(pattern + "|b"));
         }
     }
 }

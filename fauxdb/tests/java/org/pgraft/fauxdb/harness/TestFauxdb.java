@@ -20,9 +20,18 @@ public final class TestFauxdb implements AutoCloseable {
 
     /** @param settings of the form name=value */
     public TestFauxdb(int port, String postgresUrl, String... settings) {
+        this(List.of(), port, postgresUrl, settings);
+    }
+
+    /** @param launcher a program that changes the environment, and then executes its further arguments */
+    public TestFauxdb(List<String> launcher, TestPostgres postgres) {
+        this(launcher, Programs.freePort(), postgres.url());
+    }
+
+    private TestFauxdb(List<String> launcher, int port, String postgresUrl, String... settings) {
         this.port = port;
-        List<String> command =
-                new ArrayList<>(List.of("bin/fauxdb", "run", "port=" + port, "postgres_url=" + postgresUrl));
+        List<String> command = new ArrayList<>(launcher);
+        command.addAll(List.of("bin/fauxdb", "run", "port=" + port, "postgres_url=" + postgresUrl));
         command.addAll(List.of(settings));
         try {
             log = Files.createTempFile(Files.createDirectories(Path.of("target/logs")), "fauxdb-" + port + "-", ".log");
