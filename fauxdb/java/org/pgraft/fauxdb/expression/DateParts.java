@@ -30,19 +30,40 @@ final class DateParts {
         return parts;
     }
 
+    /** As in MongoDB, an invalid part before the first null is an error. */
+    static Object fromParts(Fields arguments) {
+        for (String name : arguments.document().keySet()) {
+            if (!arguments.has(name)) {
+                return null;
+            } else if (name.endsWith("second")) {
+                Dates.whole(arguments, name, 0);
+            } else if (name.equals("year") || name.equals("isoWeekYear")) {
+                year(arguments, name);
+            } else if (!name.equals("timezone")) {
+                small(arguments, name, 0);
+            }
+        }
+        return Dates.calculate(arguments, DateParts::join);
+    }
+
+    private static int year(Fields arguments, String name) {
+        long year = Dates.whole(arguments, name, 0);
+        if (year < 1 || year > 9999) {
+            throw new MongoServerError(40523, "$dateFromParts needs a year or an isoWeekYear from 1 to 9999");
+        }
+        return (int) year;
+    }
+
     /** A part beyond its range carries over, so month 14 is February of the next year. */
-    static ZonedDateTime join(Fields arguments) {
+    private static ZonedDateTime join(Fields arguments) {
         boolean iso = arguments.has("isoWeekYear");
         if ((iso ? CALENDAR : ISO).stream().anyMatch(arguments::has)) {
             throw new MongoServerError(40489, "$dateFromParts cannot mix calendar dates and ISO week dates");
         }
-        long year = Dates.whole(arguments, iso ? "isoWeekYear" : "year", 0);
-        if (year < 1 || year > 9999) {
-            throw new MongoServerError(40523, "$dateFromParts needs a year or an isoWeekYear from 1 to 9999");
-        }
+        int year = year(arguments, iso ? "isoWeekYear" : "year");
         LocalDate date = iso
-                ? weekDate((int) year, small(arguments, "isoWeek", 1), small(arguments, "isoDayOfWeek", 1))
-                : LocalDate.of((int) year, 1, 1)
+                ? weekDate(year, small(arguments, "isoWeek", 1), small(arguments, "isoDayOfWeek", 1))
+                : LocalDate.of(year, 1, 1)
                         .plusMonths(small(arguments, "month", 1) - 1)
                         .plusDays(small(arguments, "day", 1) - 1);
         return date.atStartOfDay()

@@ -8,6 +8,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -33,7 +34,8 @@ public final class Operators {
     /**
      * An operator. An argument may be {@link Values#MISSING}.
      *
-     * @param names the names of its arguments, which then come as one document; empty if they have only positions
+     * @param names the names of its arguments, in the order of their evaluation. They then come as one document. Empty
+     *     if they have only positions
      * @param required those of the names that a call must have
      */
     public record Operator(
@@ -195,11 +197,11 @@ public final class Operators {
         date("$dateDiff", "startDate endDate unit", "timezone startOfWeek", DateArithmetic::difference);
         date("$dateTrunc", "date unit", "binSize timezone startOfWeek", DateArithmetic::truncate);
         date("$dateToParts", "date", "timezone iso8601", DateParts::split);
-        date(
+        named(
                 "$dateFromParts",
                 "",
-                "year month day isoWeekYear isoWeek isoDayOfWeek hour minute second millisecond timezone",
-                DateParts::join);
+                "hour minute second millisecond timezone year month day isoWeekYear isoWeek isoDayOfWeek",
+                DateParts::fromParts);
         named("$convert", "input to", "onError onNull", Conversions::convert);
         Map.of(
                         "$toBool",
@@ -266,7 +268,7 @@ public final class Operators {
                 new Operator(
                         1,
                         1,
-                        Set.of((required + " " + optional).strip().split(" ")),
+                        new LinkedHashSet<>(List.of((required + " " + optional).strip().split(" "))),
                         required.isEmpty() ? Set.of() : Set.of(required.split(" ")),
                         values -> function.apply(Fields.of(name, values.get(0)))));
     }

@@ -38,8 +38,11 @@ final class Joins {
         Path local = byField ? Path.strict(fields.string("localField")) : null;
         Path foreign = byField ? Path.strict(fields.string("foreignField")) : null;
         List<Object> stages = fields.has("pipeline") ? fields.list("pipeline") : List.of();
-        Function<Document, Pipeline> pipeline = document ->
-                new Pipeline(stages, context.with(context.variables().let(fields.document("let"), document)));
+        Document variables = fields.document("let");
+        Pipeline constant = variables.isEmpty() ? new Pipeline(stages, context) : null;
+        Function<Document, Pipeline> pipeline = document -> constant != null
+                ? constant
+                : new Pipeline(stages, context.with(context.variables().let(variables, document)));
         BiFunction<Document, Stream<Document>, Document> join =
                 (document, found) -> with(document, as, Stages.collect(found, context.memory("$lookup")), context);
         if (!byField) {

@@ -307,8 +307,8 @@ public final class Expression {
             }
         }
         Map<String, Node> arguments = new LinkedHashMap<>();
-        given.document().forEach((name, source) -> {
-            Node value = node(source, scope);
+        operator.names().stream().filter(given.document()::containsKey).forEach(name -> {
+            Node value = node(given.get(name), scope);
             // A missing value counts as null, unless it can become the result.
             boolean exact = Set.of("onError", "onNull", "value").contains(name)
                     || given.context().equals("$getField");
@@ -319,8 +319,11 @@ public final class Expression {
             Document values = new Document();
             for (Map.Entry<String, Node> argument : arguments.entrySet()) {
                 values.put(argument.getKey(), argument.getValue().evaluate(root, variables));
-                if (lazy && operator.required().contains(argument.getKey()) && values.get(argument.getKey()) == null) {
+                boolean isNull = values.get(argument.getKey()) == null;
+                if (isNull && lazy && operator.required().contains(argument.getKey())) {
                     return null;
+                } else if (isNull && given.context().equals("$dateFromParts")) {
+                    break;
                 }
             }
             return operator.function().apply(List.of(values));

@@ -59,15 +59,28 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                     && (!(operand instanceof String to) || (name + "." + to).matches("(?s).*\\.\\$(\\[.*|\\..*)?"))) {
                 throw Code.BadValue.error("$rename needs two field names without positional operators: " + name);
             }
-            if (operator.equals("$pop") && !Values.equal(operand, 1) && !Values.equal(operand, -1)) {
-                throw Code.FailedToParse.error("$pop expects 1 or -1 for the field " + name);
-            }
             if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
                 variables.collation().refuse("$sort in $push");
             }
+            checkOperand(operator, name, operand);
             modifiers.add(new Modifier(operator, path(name), operand, variables));
         });
         return modifiers;
+    }
+
+    /** An invalid operand fails also if no document matches. */
+    private static void checkOperand(String operator, String name, Object operand) {
+        if (operator.equals("$push")) {
+            Push.apply(new ArrayList<>(), operand);
+        } else if (operator.equals("$pop") && !Values.equal(operand, 1) && !Values.equal(operand, -1)) {
+            throw Code.FailedToParse.error("$pop expects 1 or -1 for the field " + name);
+        } else if (operator.equals("$bit")) {
+            Document steps =
+                    Fields.of(operator, operand).allow(Set.of("and", "or", "xor")).document();
+            if (steps.isEmpty() || !steps.values().stream().allMatch(Modifier::isInteger)) {
+                throw Code.BadValue.error("$bit needs and, or or xor with an int or a long for the field " + name);
+            }
+        }
     }
 
     static Path path(String name) {
@@ -227,11 +240,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
 
     private Object bit(Object old) {
         Object result = old == Values.MISSING ? Integer.valueOf(0) : old;
-        for (Map.Entry<String, Object> step : Fields.of(operator, operand)
-                .allow(Set.of("and", "or", "xor"))
-                .document()
-                .entrySet()) {
-            if (!isInteger(result) || !isInteger(step.getValue())) {
+        for (Map.Entry<String, Object> step : ((Document) operand).entrySet()) {
+            if (!isInteger(result)) {
                 throw Code.BadValue.error("$bit needs integers");
             }
             long a = ((Number) result).longValue();
