@@ -20,6 +20,10 @@ import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.expression.Arithmetic;
 import org.pgraft.fauxdb.query.Expression;
+import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Origins;
+import org.pgraft.fauxdb.query.Path;
+import org.pgraft.fauxdb.storage.Query;
 
 /** The stage {@code $group}, and those that are a form of it. */
 final class Group implements Pipeline.Stage {
@@ -136,6 +140,24 @@ final class Group implements Pipeline.Stage {
                                         : new Document("count", new Document("$sum", 1))),
                 true,
                 context);
+    }
+
+    Origins origins() {
+        return Origins.ofGroup(idSource, context.variables().collation());
+    }
+
+    /** Null unless the key is one field, and only the first and the last document of each group count. */
+    Query.Groups ends() {
+        Object single = idSource instanceof Document fields && fields.size() == 1 && !FilterParser.isOperators(fields)
+                ? fields.values().iterator().next()
+                : idSource;
+        Path key = Expression.field(single);
+        List<String> operators = outputs.stream().map(Output::operator).toList();
+        return key != null
+                        && context.variables().collation().isSimple()
+                        && Set.of("$first", "$last").containsAll(operators)
+                ? new Query.Groups(key, operators.contains("$last"))
+                : null;
     }
 
     /** Whether the result depends only on the number of documents. */

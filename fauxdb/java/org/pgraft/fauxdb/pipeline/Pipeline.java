@@ -16,6 +16,7 @@ import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Metadata;
+import org.pgraft.fauxdb.query.Origins;
 import org.pgraft.fauxdb.query.Projection;
 import org.pgraft.fauxdb.query.Reshaping;
 import org.pgraft.fauxdb.query.Selection;
@@ -110,13 +111,20 @@ public final class Pipeline {
         return new Query(hint.restrict(query.filter()), sort, query.skip(), query.limit());
     }
 
-    /** The same for a collection, whose indexes decide where {@code $geoNear} searches. */
+    /** The same for a collection, whose indexes decide where {@code $geoNear} searches, and what a group reads. */
     public Query query(String name) {
         if (!stages.isEmpty() && stages.get(0) instanceof GeoNear near) {
             Namespace namespace = new Namespace(context.database(), name);
             return near.query(context.catalog().definition(context.work(), namespace), needed(1));
         }
-        return query();
+        Query query = query();
+        List<Stage> rest = remaining();
+        Query.Groups groups = !rest.isEmpty() && rest.get(0) instanceof Group group ? group.ends() : null;
+        Collection collection =
+                groups != null && query.skip() == 0 && query.limit() == Query.NO_LIMIT ? context.collection(name) : null;
+        return collection != null && collection.canJump(groups.key())
+                ? new Query(query.filter(), query.sort(), 0, Query.NO_LIMIT, groups)
+                : query;
     }
 
     private List<Stage> remaining() {
@@ -181,8 +189,7 @@ public final class Pipeline {
         Object operand = sources.get(position).getValue();
         UnaryOperator<Document> reshaping = Reshaping.parse(sources.get(position), context.variables());
         if (reshaping != null) {
-            planner.keep(
-                    position, field -> reshaping instanceof Projection projection && projection.keeps(field), true);
+            planner.keep(position, Reshaping.origins(reshaping), true);
             return documents -> documents.map(document -> Metadata.carry(document, reshaping.apply(document)));
         }
         if (!COLLATING_STAGES.contains(name)) {
@@ -221,13 +228,26 @@ public final class Pipeline {
             }
             case "$unwind" -> {
                 Stage stage = Stages.unwind(operand);
-                planner.keep(position, allBut(operand, "path").and(allBut(operand, "includeArrayIndex")), false);
+                Predicate<String> kept = allBut(operand, "path").and(allBut(operand, "includeArrayIndex"));
+                planner.keep(position, Origins.keeping(kept), false);
                 yield stage;
             }
             case "$lookup", "$graphLookup" -> {
                 Fields options = Fields.of(name, operand);
-                planner.keep(position, allBut(operand, "as"), true);
+                planner.keep(position, Origins.keeping(allBut(operand, "as")), true);
                 yield name.equals("$lookup") ? Joins.lookup(options, context) : Joins.graphLookup(options, context);
+            }
+            case "$group" -> {
+                Group group = new Group(Fields.of(name, operand).document(), true, context);
+                planner.keep(position, group.origins(), false);
+                yield group;
+            }
+            case "$sortByCount" -> {
+                Group group =
+                        new Group(new Document("_id", operand).append("count", new Document("$sum", 1)), true, context);
+                Stage sort = Stages.sort(Sort.parse(new Document("count", -1)), needed(position + 1), context);
+                planner.keep(position, group.origins(), false);
+                yield documents -> sort.apply(group.apply(documents));
             }
             default -> {
                 planner.block(position);
@@ -246,7 +266,6 @@ public final class Pipeline {
 
     private Stage blockingStage(int position, String name, Object operand) {
         return switch (name) {
-            case "$group" -> new Group(Fields.of(name, operand).document(), true, context);
             case "$count" ->
                 new Group(
                         new Document("_id", null)
@@ -255,12 +274,6 @@ public final class Pipeline {
                                         new Document("$sum", 1)),
                         false,
                         context);
-            case "$sortByCount" -> {
-                Stage group =
-                        new Group(new Document("_id", operand).append("count", new Document("$sum", 1)), true, context);
-                Stage sort = Stages.sort(Sort.parse(new Document("count", -1)), needed(position + 1), context);
-                yield documents -> sort.apply(group.apply(documents));
-            }
             case "$bucket" -> Group.buckets(Fields.of(name, operand), context);
             case "$sample" -> Stages.sample(Fields.of(name, operand), context);
             case "$facet" -> Stages.facet(Fields.of(name, operand), context);

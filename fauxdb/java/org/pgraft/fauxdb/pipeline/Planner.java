@@ -1,10 +1,11 @@
 package org.pgraft.fauxdb.pipeline;
 
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.List;
-import java.util.Set;
-import java.util.function.Predicate;
 import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.Origins;
 import org.pgraft.fauxdb.query.Sort;
 import org.pgraft.fauxdb.storage.Query;
 
@@ -13,9 +14,10 @@ import org.pgraft.fauxdb.storage.Query;
  * their order. The rules are:
  *
  * <ul>
- *   <li>A condition moves if no earlier stage changes its fields, or drops documents by their position.
+ *   <li>A condition moves if each earlier stage copies its fields, and none drops documents by their position. If
+ *       only a weaker condition moves, it also stays; see {@link Origins}.
  *   <li>A skip or a limit moves if each earlier stage returns one document for each that it gets, in the same order.
- *   <li>A sort moves if both hold.
+ *   <li>A sort moves if both hold, and its fields keep their names.
  * </ul>
  *
  * <p>Not thread-safe.
@@ -26,8 +28,8 @@ final class Planner {
     /** The positions of the stages that still run in memory. */
     private final List<Integer> remaining = new ArrayList<>();
 
-    /** The top-level fields that still have their stored values. */
-    private Predicate<String> unchanged = field -> true;
+    /** For each of these stages, the last one first. */
+    private final Deque<Origins> origins = new ArrayDeque<>();
 
     private boolean oneForOne = true;
 
@@ -54,31 +56,43 @@ final class Planner {
         List<Filter> moved = new ArrayList<>(List.of(query.filter()));
         boolean all = true;
         for (Filter part : filter.conjuncts()) {
-            Set<String> fields = part.fields();
-            boolean moves = isAtStart()
-                    || (filterable
-                            && fields != null
-                            && fields.stream().allMatch(unchanged)
-                            && !(guarded && part.contains(Filter.Expr.class)));
-            if (moves) {
-                moved.add(part);
+            Origins.Moved first = filterable ? atStart(part) : null;
+            boolean exact = first != null && first.exact();
+            if (first != null && !((guarded || !exact) && first.filter().contains(Filter.Expr.class))) {
+                moved.add(first.filter());
+            } else {
+                exact = false;
             }
-            all &= moves;
-            guarded |= !moves;
+            all &= exact;
+            guarded |= !exact;
         }
         query = new Query(new Filter.And(moved), query.sort(), query.skip(), query.limit());
         if (!all) {
-            keep(position, field -> true, false);
+            keep(position, Origins.UNCHANGED, false);
         }
+    }
+
+    /** What a filter after the stages in memory means for the stored documents; null if nothing. */
+    private Origins.Moved atStart(Filter filter) {
+        Origins.Moved moved = new Origins.Moved(filter, true);
+        for (Origins stage : origins) {
+            Origins.Moved earlier = stage.before(moved.filter());
+            if (earlier == null) {
+                return null;
+            }
+            moved = new Origins.Moved(earlier.filter(), earlier.exact() && moved.exact());
+        }
+        return moved;
     }
 
     void sort(int position, Sort sort) {
         boolean stored = sort.keys().stream()
-                .allMatch(key -> unchanged.test(key.path().steps().get(0)));
+                .map(key -> key.path().steps().get(0))
+                .allMatch(field -> origins.stream().allMatch(stage -> stage.keeps(field)));
         if (oneForOne && filterable && stored && query.sort().keys().isEmpty()) {
             query = new Query(query.filter(), sort, 0, Query.NO_LIMIT);
         } else {
-            keep(position, field -> true, false);
+            keep(position, Origins.UNCHANGED, false);
         }
     }
 
@@ -88,24 +102,20 @@ final class Planner {
             long left = query.limit() == Query.NO_LIMIT ? Query.NO_LIMIT : query.limit() - skip;
             query = new Query(query.filter(), query.sort(), query.skip() + skip, Math.min(limit, left));
         } else {
-            keep(position, field -> true, false);
+            keep(position, Origins.UNCHANGED, false);
         }
     }
 
-    /**
-     * A stage that handles each document alone.
-     *
-     * @param keeps the top-level fields that it does not change
-     */
-    void keep(int position, Predicate<String> keeps, boolean returnsOneForOne) {
+    /** A stage that runs in memory, and that a filter can pass. */
+    void keep(int position, Origins stage, boolean returnsOneForOne) {
         remaining.add(position);
-        unchanged = unchanged.and(keeps);
+        origins.addFirst(stage);
         oneForOne &= returnsOneForOne;
     }
 
     /** A stage that nothing can pass. */
     void block(int position) {
-        keep(position, field -> false, false);
+        keep(position, Origins.keeping(field -> false), false);
         filterable = false;
     }
 }

@@ -45,24 +45,36 @@ public final class Expression {
             "$ltrim",
             "$rtrim");
 
+    private final Object source;
     private final Node node;
     private final Variables variables;
 
-    private Expression(Node node, Variables variables) {
-        this.node = node;
+    private Expression(Object source, Variables variables) {
+        this.source = source;
+        node = node(source, variables);
         this.variables = variables;
     }
 
     /** Parses an expression. Unknown operators and variables fail here. */
     public static Expression parse(Object source, Variables variables) {
         variables.collation().checkExpression(source);
-        return new Expression(node(source, variables), variables);
+        return new Expression(source, variables);
     }
 
     /** The value for a document; may be {@link Values#MISSING}. It can share parts with the document. */
     public Object evaluate(Document document) {
         Cancellation.check();
         return node.evaluate(document, variables);
+    }
+
+    /** The path of an expression such as {@code '$a.b'}; null for other expressions. */
+    public static Path field(Object source) {
+        return source instanceof String name && name.matches("\\$[^$]+") ? Path.of(name.substring(1)) : null;
+    }
+
+    /** See {@link Origins#in}. */
+    Origins.Origin origin(List<String> steps) {
+        return Origins.in(source, steps);
     }
 
     /** The top-level fields that an expression reads; null if it can read all, or is random. Empty for a constant. */
@@ -130,11 +142,20 @@ public final class Expression {
         return value == Values.MISSING ? null : value;
     }
 
-    private static Node reference(String text, Variables scope) {
-        List<String> steps = Path.strict(text.startsWith("$$") ? text.substring(2) : "ROOT." + text.substring(1))
+    /** The variable of a reference such as {@code $a.b} or {@code $$v.b}, and then the names of its fields. */
+    static List<String> steps(String reference) {
+        return Path.strict(reference.startsWith("$$") ? reference.substring(2) : "ROOT." + reference.substring(1))
                 .steps();
+    }
+
+    static boolean isRoot(String variable) {
+        return variable.equals("ROOT") || variable.equals("CURRENT");
+    }
+
+    private static Node reference(String text, Variables scope) {
+        List<String> steps = steps(text);
         String name = steps.get(0);
-        if (name.equals("ROOT") || name.equals("CURRENT")) {
+        if (isRoot(name)) {
             return (root, variables) -> steps.size() == 1 ? Metadata.strip(root) : follow(root, steps, 1);
         }
         scope.get(name);

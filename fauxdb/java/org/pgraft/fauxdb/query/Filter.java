@@ -1,7 +1,6 @@
 package org.pgraft.fauxdb.query;
 
 import de.bwaldvogel.mongo.bson.Document;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
@@ -40,30 +39,6 @@ public sealed interface Filter {
         return type.isInstance(this) || (this instanceof Not not && not.part.contains(type));
     }
 
-    /** The top-level fields on which the result depends; null if it can depend on anything. */
-    default Set<String> fields() {
-        if (this instanceof Leaf leaf) {
-            return Set.of(leaf.path().steps().get(0));
-        } else if (this instanceof Beyond beyond) {
-            return Set.of(beyond.path.steps().get(0));
-        } else if (this instanceof Expr expr) {
-            return Expression.fields(expr.source);
-        } else if (this instanceof Not not) {
-            return not.part.fields();
-        } else if (!(this instanceof And || this instanceof Or)) {
-            return null;
-        }
-        Set<String> all = new HashSet<>();
-        for (Filter part : this instanceof And and ? and.parts : ((Or) this).parts) {
-            Set<String> fields = part.fields();
-            if (fields == null) {
-                return null;
-            }
-            all.addAll(fields);
-        }
-        return all;
-    }
-
     /** Fails if the filter needs a search in an index, which is not possible in this place. */
     default Filter refuseSearch(String place) {
         if (contains(Ranked.class)) {
@@ -89,10 +64,14 @@ public sealed interface Filter {
         }
     }
 
-    record Or(List<Filter> parts) implements Filter {
+    record Or(Alternatives parts) implements Filter {
+        public Or(List<Filter> parts) {
+            this(new Alternatives(parts));
+        }
+
         @Override
         public boolean matches(Object root) {
-            return parts.stream().anyMatch(part -> part.matches(root));
+            return parts.anyMatches(root);
         }
     }
 
@@ -122,7 +101,7 @@ public sealed interface Filter {
         }
     }
 
-    /** {@code $jsonSchema}. */
+    /** {@code $jsonSchema}, or another test of a whole document that has no translation to SQL. */
     record Conforms(Predicate<Object> schema) implements Filter {
         @Override
         public boolean matches(Object root) {
@@ -153,6 +132,11 @@ public sealed interface Filter {
     /** {@code $geoWithin} and {@code $geoIntersects}. */
     record Within(Path path, Region region) implements Leaf {
         @Override
+        public Leaf at(Path other) {
+            return new Within(other, region);
+        }
+
+        @Override
         public boolean accepts(Object value) {
             return region.contains(value);
         }
@@ -163,6 +147,9 @@ public sealed interface Filter {
         Path path();
 
         boolean accepts(Object value);
+
+        /** The same condition on another field. */
+        Leaf at(Path other);
 
         /** Whether it is enough that an element of an array is accepted. */
         default boolean appliesToElements() {
@@ -181,6 +168,11 @@ public sealed interface Filter {
     /** {@code $eq} and {@code $in}. The set is ordered by {@link Values#compare}. */
     record In(Path path, Set<Object> values) implements Leaf {
         @Override
+        public Leaf at(Path other) {
+            return new In(other, values);
+        }
+
+        @Override
         public boolean accepts(Object value) {
             return values.contains(value);
         }
@@ -188,6 +180,11 @@ public sealed interface Filter {
 
     /** {@code $gt}, {@code $gte}, {@code $lt} and {@code $lte}. They compare only values of the same rank. */
     record Range(Path path, boolean greater, boolean inclusive, Object bound) implements Leaf {
+        @Override
+        public Leaf at(Path other) {
+            return new Range(other, greater, inclusive, bound);
+        }
+
         @Override
         public boolean accepts(Object value) {
             Rank rank = Values.rank(bound);
@@ -207,12 +204,22 @@ public sealed interface Filter {
      */
     record Between(Path path, Range low, Range high, boolean inField) implements Leaf {
         @Override
+        public Leaf at(Path other) {
+            return new Between(other, low, high, inField);
+        }
+
+        @Override
         public boolean accepts(Object value) {
             return true;
         }
     }
 
     record Exists(Path path) implements Leaf {
+        @Override
+        public Leaf at(Path other) {
+            return new Exists(other);
+        }
+
         @Override
         public boolean accepts(Object value) {
             return value != Values.MISSING;
@@ -221,6 +228,11 @@ public sealed interface Filter {
 
     record Matches(Path path, Regex regex) implements Leaf {
         @Override
+        public Leaf at(Path other) {
+            return new Matches(other, regex);
+        }
+
+        @Override
         public boolean accepts(Object value) {
             return regex.accepts(value);
         }
@@ -228,6 +240,11 @@ public sealed interface Filter {
 
     /** {@code $elemMatch}. The filter for an element has paths relative to it. */
     record ElemMatch(Path path, Filter element, boolean onlyDocuments) implements Leaf {
+        @Override
+        public Leaf at(Path other) {
+            return new ElemMatch(other, element, onlyDocuments);
+        }
+
         @Override
         public boolean accepts(Object value) {
             return value instanceof List<?> list && list.stream().anyMatch(this::acceptsElement);
@@ -251,6 +268,11 @@ public sealed interface Filter {
     /** A comparison with strings by the rules of a {@link Collation}. */
     record Collated(Leaf original, Collation collation, Predicate<Object> test) implements Leaf {
         @Override
+        public Leaf at(Path other) {
+            return new Collated(original.at(other), collation, test);
+        }
+
+        @Override
         public Path path() {
             return original.path();
         }
@@ -263,6 +285,11 @@ public sealed interface Filter {
 
     /** An operator that has no translation to SQL. */
     record Other(Path path, boolean appliesToElements, Predicate<Object> test) implements Leaf {
+        @Override
+        public Leaf at(Path other) {
+            return new Other(other, appliesToElements, test);
+        }
+
         @Override
         public boolean accepts(Object value) {
             return test.test(value);

@@ -6,6 +6,7 @@ import de.bwaldvogel.mongo.bson.ObjectId;
 import java.math.BigInteger;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -85,7 +86,7 @@ public final class FilterParser {
     }
 
     /** Whether a value in a filter is a list of operators, not a document to compare with. */
-    static boolean isOperators(Object value) {
+    public static boolean isOperators(Object value) {
         String first = value instanceof Document document && !document.isEmpty()
                 ? document.keySet().iterator().next()
                 : "";
@@ -215,7 +216,7 @@ public final class FilterParser {
     }
 
     /** A filter for fields that equal one of the values. Regular expressions are compared, not evaluated. */
-    public static Filter in(Path path, List<?> values) {
+    public static Filter in(Path path, Collection<?> values) {
         Set<Object> set = new TreeSet<>(Values::compare);
         set.addAll(values);
         return new Filter.In(path, set);

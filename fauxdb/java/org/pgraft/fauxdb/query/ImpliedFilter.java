@@ -40,7 +40,7 @@ record ImpliedFilter(Variables variables) {
                 operands.size() == 2
                                 && isConstant(operands.get(1))
                                 && constant(operands.get(1)) instanceof List<?> values
-                        ? in(field(operands.get(0)), values)
+                        ? in(Expression.field(operands.get(0)), values)
                         : Filter.all();
             case "$eq", "$gt", "$gte", "$lt", "$lte" ->
                 operands.size() == 2 ? comparison(operator, operands) : Filter.all();
@@ -49,8 +49,8 @@ record ImpliedFilter(Variables variables) {
     }
 
     private Filter comparison(String operator, List<?> sides) {
-        int side = field(sides.get(0)) != null ? 0 : 1;
-        Path path = field(sides.get(side));
+        int side = Expression.field(sides.get(0)) != null ? 0 : 1;
+        Path path = Expression.field(sides.get(side));
         if (path == null || !isConstant(sides.get(1 - side))) {
             return Filter.all();
         }
@@ -65,10 +65,6 @@ record ImpliedFilter(Variables variables) {
         return path == null || (path.steps().size() > 1 && values.stream().anyMatch(List.class::isInstance))
                 ? Filter.all()
                 : FilterParser.in(path, values);
-    }
-
-    private static Path field(Object source) {
-        return source instanceof String name && name.matches("\\$[^$]+") ? Path.of(name.substring(1)) : null;
     }
 
     private Object constant(Object source) {

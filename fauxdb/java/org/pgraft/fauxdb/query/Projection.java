@@ -205,12 +205,21 @@ public final class Projection implements UnaryOperator<Document> {
         return value;
     }
 
-    /** Whether a top-level field stays as it is. */
-    public boolean keeps(String field) {
-        Rule rule = root.children.get(field);
-        return inclusion
-                ? rule != null && rule.children.isEmpty() && rule.change == null && rule.expression == null
-                : rule == null;
+    /** Null if the value is computed or removed. A rule below the top level applies to each element of an array. */
+    Origins.Origin origin(Path path) {
+        List<String> steps = path.steps();
+        Rule rule = root;
+        for (int i = 0; i < steps.size(); i++) {
+            rule = rule.children.get(steps.get(i));
+            if (rule != null && rule.expression != null) {
+                Origins.Origin origin = rule.expression.origin(steps.subList(i + 1, steps.size()));
+                return origin == null || i == 0 ? origin : new Origins.Origin(origin.path(), false);
+            } else if (rule == null || rule.children.isEmpty()) {
+                boolean kept = inclusion ? rule != null && rule.change == null : rule == null;
+                return kept ? new Origins.Origin(path, i == 0) : null;
+            }
+        }
+        return null;
     }
 
     private Document apply(Rule rules, Document source, Document whole) {

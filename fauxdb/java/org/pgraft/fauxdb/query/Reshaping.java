@@ -42,9 +42,9 @@ public final class Reshaping {
                 }
                 yield project(removed, variables);
             }
-            case "$replaceWith" -> replace(Expression.parse(operand, variables));
+            case "$replaceWith" -> new Replacement(Expression.parse(operand, variables));
             case "$replaceRoot" ->
-                replace(Expression.parse(
+                new Replacement(Expression.parse(
                         Fields.of(name, operand).allow(Set.of("newRoot")).required("newRoot"), variables));
             default -> null;
         };
@@ -57,8 +57,17 @@ public final class Reshaping {
         return Projection.parse(specification, null, variables);
     }
 
-    private static UnaryOperator<Document> replace(Expression expression) {
-        return document -> {
+    /** @param stage a result of {@link #parse} */
+    public static Origins origins(UnaryOperator<Document> stage) {
+        if (stage instanceof Projection projection) {
+            return new Origins(projection::origin, null);
+        }
+        return new Origins(path -> ((Replacement) stage).expression.origin(path.steps()), null);
+    }
+
+    private record Replacement(Expression expression) implements UnaryOperator<Document> {
+        @Override
+        public Document apply(Document document) {
             Object root = expression.evaluate(document);
             if (root instanceof Document result) {
                 return result;
@@ -67,6 +76,6 @@ public final class Reshaping {
                     40228,
                     "'newRoot' expression must evaluate to an object, but resulting value was of type "
                             + Values.type(root));
-        };
+        }
     }
 }

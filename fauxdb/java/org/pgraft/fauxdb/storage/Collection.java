@@ -151,6 +151,11 @@ public final class Collection {
         return subset(new Subset(work, definition).withAllValues(path));
     }
 
+    /** Whether a query can have {@link Query#groups} with this key. */
+    public boolean canJump(Path key) {
+        return new Subset(work, definition).canJump(key);
+    }
+
     /** So many random documents, or else all. The caller closes the stream. */
     public Stream<Row> sample(long size) {
         return subset(new Subset(work, definition).sample(size));

@@ -21,7 +21,7 @@ record DerivedConditions(Definition collection, Sort sort) {
 
     /** For the whole filter of a query. */
     Filter addToQuery(Filter filter) {
-        Filter extended = addTo(filter);
+        Filter extended = new LongFilters(collection).limitSearches(addTo(filter));
         // PostgreSQL cannot prove that a condition on the elements of an array implies another one.
         List<Filter> partial = collection.parts().values().stream()
                 .filter(index -> !index.isComplete())
@@ -54,8 +54,16 @@ record DerivedConditions(Definition collection, Sort sort) {
         if (filter instanceof Filter.And and) {
             return new Filter.And(and.parts().stream().map(this::addTo).toList());
         } else if (filter instanceof Filter.Or or) {
-            List<Filter> alternatives = or.parts().stream().map(this::addTo).toList();
-            return with(new Filter.Or(alternatives), common(alternatives));
+            LongFilters rewriter = new LongFilters(collection);
+            List<Filter> alternatives =
+                    rewriter.merge(or.parts().stream().map(this::addTo).toList());
+            return alternatives.size() == 1
+                    ? alternatives.get(0)
+                    : with(
+                            new Filter.Or(alternatives.stream()
+                                    .map(rewriter::limitSearches)
+                                    .toList()),
+                            common(alternatives));
         } else if (filter instanceof Filter.ElemMatch match) {
             return with(
                     match,
@@ -154,22 +162,32 @@ record DerivedConditions(Definition collection, Sort sort) {
                 .toList();
         List<Filter> derived = new ArrayList<>();
         for (Path path : paths) {
-            List<List<Filter>> conditions = alternatives.stream()
-                    .map(alternative -> alternative.conjuncts().stream()
-                            .filter(part -> part instanceof Filter.Leaf leaf
-                                    && leaf.path().equals(path))
-                            .toList())
-                    .toList();
-            Filter values = allValues(path, conditions);
+            Filter values = allValues(path, conditions(path, alternatives));
             if (values != null) {
                 derived.add(values);
             } else if (sort.keys().stream().anyMatch(key -> key.path().equals(path))) {
-                Stream.of(hull(path, conditions, true), hull(path, conditions, false))
-                        .filter(Objects::nonNull)
-                        .forEach(derived::add);
+                derived.addAll(hulls(path, alternatives));
             }
         }
         return derived;
+    }
+
+    /** For each alternative, its conditions on the field. */
+    private static List<List<Filter>> conditions(Path path, List<Filter> alternatives) {
+        return alternatives.stream()
+                .map(alternative -> alternative.conjuncts().stream()
+                        .filter(part ->
+                                part instanceof Filter.Leaf leaf && leaf.path().equals(path))
+                        .toList())
+                .toList();
+    }
+
+    /** The lower and the upper bound for a field that cover all alternatives, as far as there are any. */
+    static List<Filter> hulls(Path path, List<Filter> alternatives) {
+        List<List<Filter>> conditions = conditions(path, alternatives);
+        return Stream.of(hull(path, conditions, true), hull(path, conditions, false))
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     private static Filter allValues(Path path, List<List<Filter>> alternatives) {

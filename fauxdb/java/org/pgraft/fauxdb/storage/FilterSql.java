@@ -22,13 +22,18 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * @param shapes what is known about fields; the default is ANY
  * @param collection null for the condition of a partial index
  * @param showsValues whether the planner shall see the values. Each query is then planned again
+ * @param negated whether the condition is below a negation, where it cannot use an index
  */
-record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues) {
+record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues, boolean negated) {
     record Condition(Sql sql, boolean exact) {}
+
+    /** PostgreSQL computes a key for each condition and row. For more conditions, a test in memory is cheaper. */
+    static final int MAX_CONDITIONS = 16;
 
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
     private static final int MAX_TEXT = 200_000;
-    private static final int MAX_SHOWN = 50;
+    private static final int MAX_SHORT_LIST = 50;
+    private static final int MAX_UNINDEXED = 4;
 
     /** A search that excludes the keys of all types except null. */
     private static final String ONLY_NULLS = Stream.of(Rank.values())
@@ -40,15 +45,32 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         this(shapes, collection, false);
     }
 
+    FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues) {
+        this(shapes, collection, showsValues, false);
+    }
+
+    /** Whether the filter needs a condition on an indexed field to be true. */
+    static boolean canUseIndex(Filter filter, Definition collection) {
+        if (filter instanceof Filter.And and) {
+            return and.parts().stream().anyMatch(part -> canUseIndex(part, collection));
+        } else if (filter instanceof Filter.Or or) {
+            return or.parts().stream().allMatch(part -> canUseIndex(part, collection));
+        }
+        Path path = filter instanceof Filter.Leaf leaf
+                ? leaf.path()
+                : filter instanceof Filter.Beyond beyond ? beyond.path() : null;
+        return path != null && (path.equals(Path.ID) || collection.isIndexed(path));
+    }
+
     Condition translate(Filter filter) {
         if (filter instanceof Filter.And and) {
             return and(and.parts());
         } else if (filter instanceof Filter.Or or) {
-            return combine(or.parts(), " OR ", this::alternative);
+            return isLong(or.parts()) && !usesIndex(or) ? UNKNOWN : combine(or.parts(), " OR ", this::alternative);
         } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
             return new Condition(missing(new FieldSql(exists.path())), true);
         } else if (filter instanceof Filter.Not not) {
-            Condition part = translate(not.part());
+            Condition part = new FilterSql(shapes, collection, showsValues, true).translate(not.part());
             return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
         } else if (filter instanceof Filter.In in) {
             return in(new FieldSql(in.path()), in.values());
@@ -80,7 +102,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 && low.path().equals(high.path())
                 && !needsLiterals(new FieldSql(low.path()))) {
             Function<Shape, Sql> both =
-                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues).all(parts).sql;
+                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues, negated).all(parts).sql;
             return new Condition(
                     byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)),
                     isOrdered(low.bound()) && isOrdered(high.bound()));
@@ -115,8 +137,25 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                         "(", exact, Sql.of(" AND " + field.lexemes() + " @@ (SELECT ?::text::tsquery))", search.get()));
     }
 
+    /** The condition of a partial index must be exact at any length. */
+    private boolean isLong(List<Filter> parts) {
+        return collection != null && parts.size() > MAX_CONDITIONS;
+    }
+
+    private boolean usesIndex(Filter filter) {
+        return !negated && canUseIndex(filter, collection);
+    }
+
+    /** Of many conditions, those for indexes and the first other ones narrow the search. */
     private Condition all(List<Filter> filters) {
-        return combine(filters, " AND ", this::translate);
+        if (!isLong(filters)) {
+            return combine(filters, " AND ", this::translate);
+        }
+        List<Filter> chosen = Stream.concat(
+                        filters.stream().filter(this::usesIndex).limit(MAX_CONDITIONS),
+                        filters.stream().filter(part -> !usesIndex(part)).limit(MAX_UNINDEXED))
+                .toList();
+        return new Condition(combine(chosen, " AND ", this::translate).sql, false);
     }
 
     private static Condition combine(List<Filter> filters, String operator, Function<Filter, Condition> translation) {
@@ -157,25 +196,38 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
 
     private Condition in(FieldSql field, Set<Object> values) {
         List<String> keys = values.stream().map(Keys::of).toList();
-        Sql list = (showsValues && keys.size() <= MAX_SHOWN) || needsLiterals(field)
-                ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
-                : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
         Supplier<Sql> plain = () -> keys.size() == 1
                 ? Sql.concat(field.key(), " = ", key(field, keys.get(0)))
-                : Sql.concat(field.key(), " = ANY (", list, ")");
+                : member(field, keys, "jsonb_exists", field.key(), " = ANY ");
         // No key stands for a whole array, and jsonb does not keep the order of fields.
         boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
         boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
-        return new Condition(
-                byShape(
-                        field,
-                        plain,
-                        () -> wholeArray ? withArrays(field, values) : Sql.concat(field.keys(), " && ", list)),
-                exact);
+        Supplier<Sql> array = () ->
+                member(field, wholeArray ? withFirstElements(values) : keys, "jsonb_exists_any", field.keys(), " && ");
+        return new Condition(byShape(field, plain, array), exact);
+    }
+
+    /**
+     * Indexes need the operator, but without one it compares a row with each key of the list. So a long list becomes
+     * the names of a jsonb object, in which the function does a binary search. PostgreSQL calls that first.
+     */
+    private Sql member(FieldSql field, List<String> keys, String function, String operand, String operator) {
+        boolean isShort = keys.size() <= MAX_SHORT_LIST || needsLiterals(field);
+        Sql list = (showsValues && isShort) || needsLiterals(field)
+                ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
+                : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
+        Sql search = Sql.concat(operand, operator, "(", list, ")");
+        if (isShort) {
+            return search;
+        }
+        Sql test = Sql.concat(function, "((SELECT jsonb_object_agg(k, 0) FROM unnest(", list, ") k), ", operand, ")");
+        return !negated && (field.isId() || collection.isIndexed(field.path()))
+                ? Sql.concat("(", test, " AND ", search, ")")
+                : test;
     }
 
     /** An equal array has the same first element. */
-    private static Sql withArrays(FieldSql field, Set<Object> values) {
+    private static List<String> withFirstElements(Set<Object> values) {
         List<String> keys = new ArrayList<>();
         for (Object value : values) {
             keys.add(Keys.of(value));
@@ -183,7 +235,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 keys.add(list.isEmpty() ? "" : Keys.of(list.get(0)));
             }
         }
-        return Sql.of(field.keys() + " && ?::text[]", (Object) keys.toArray(String[]::new));
+        return keys;
     }
 
     /** The index has long strings as the empty one. */

@@ -5,6 +5,10 @@ import org.pgraft.fauxdb.query.Filter;
 /** The statements for a query. */
 interface QuerySql {
     static QuerySql of(Definition collection, Query given) {
+        GroupEnds ends = given.groups() == null ? null : GroupEnds.of(collection, given);
+        if (ends != null) {
+            return ends;
+        }
         Filter filter = new DerivedConditions(collection, given.sort()).addToQuery(given.filter());
         Query query = new Query(filter, given.sort(), given.skip(), given.limit());
         return Search.isNeeded(collection, query) ? new Search(collection, query) : new Select(collection, query);

@@ -159,7 +159,7 @@ final class Search implements QuerySql {
                 "SELECT count(*) FROM (SELECT FROM ", source(false), page(query.skip(), query.limit()), ") AS page");
     }
 
-    private static Sql page(long skip, long limit) {
+    static Sql page(long skip, long limit) {
         return Sql.concat(limit == Query.NO_LIMIT ? "" : " LIMIT " + limit, skip == 0 ? "" : Sql.of(" OFFSET ?", skip));
     }
 

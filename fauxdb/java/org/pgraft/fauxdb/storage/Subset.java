@@ -21,12 +21,18 @@ record Subset(Work work, Definition collection) {
         SELECT place FROM found
         """;
 
+    /** With row security, PostgreSQL would not use an index to jump from one key of a field to the next. */
+    boolean canJump(Path path) {
+        return collection.isIndexed(path)
+                && !work.exists(
+                        "SELECT WHERE row_security_active(?::regclass)",
+                        collection.namespace().sql());
+    }
+
     /** Rows with all values of a field; null if no index can find them. */
     Sql withAllValues(Path path) {
         String table = collection.namespace().sql();
-        // With row security, PostgreSQL would not use the index for the jumps.
-        if (!collection.startsIndex(path, Index::isComplete)
-                || work.exists("SELECT WHERE row_security_active(?::regclass)", table)) {
+        if (!collection.startsIndex(path, Index::isComplete) || !canJump(path)) {
             return null;
         }
         FieldSql field = new FieldSql(path);

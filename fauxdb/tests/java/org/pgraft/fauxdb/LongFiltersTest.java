@@ -1,0 +1,148 @@
+package org.pgraft.fauxdb;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import de.bwaldvogel.mongo.bson.Document;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.bson.BsonDocument;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.pgraft.fauxdb.harness.Examples;
+import org.pgraft.fauxdb.harness.WithServer;
+import org.pgraft.fauxdb.query.Collation;
+import org.pgraft.fauxdb.query.Filter;
+import org.pgraft.fauxdb.query.FilterParser;
+import org.pgraft.fauxdb.query.Path;
+import org.pgraft.fauxdb.query.Variables;
+
+/** The cost of a filter for each document does not grow with the length of its lists. */
+final class LongFiltersTest extends WithServer {
+    private static final List<String> VALUES = List.of(
+            "1", "2.5", "NumberLong(2)", "NumberDecimal('3')", "'a'", "'B'", "null", "true", "[1]", "{b: 1}", "NaN");
+
+    private static String list(int length, IntFunction<String> element) {
+        return IntStream.range(0, length).mapToObj(element).toList().toString();
+    }
+
+    private void fill(String... indexes) {
+        items.insertMany(IntStream.range(0, 1000)
+                .mapToObj(i -> json("{_id: %1$d, a: %1$d, b: 'v%1$d', list: [%1$d]}".formatted(i)))
+                .toList());
+        documents(indexes).forEach(items::createIndex);
+    }
+
+    private BsonDocument plan(String filter) {
+        return database.runCommand(json("{explain: {find: 'items', filter: " + filter + "}}"), BsonDocument.class)
+                .getDocument("queryPlanner")
+                .getDocument("winningPlan");
+    }
+
+    private static int rowsFromPostgres(BsonDocument plan) {
+        String top = plan.getArray("plan").get(0).asString().getValue();
+        return Integer.parseInt(top.replaceAll(".*actual \\S+ rows=(\\d+).*", "$1"));
+    }
+
+    /** Every 20th document matches an alternative; the other alternatives match none. */
+    private static String pairs(int count, String format) {
+        return "{$or: " + list(count, i -> format.formatted(20 * i, 20 * i)) + "}";
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"a: {$in: %s}", "a: {$nin: %s}", "list: {$in: %s}", "list: {$nin: %s}", "_id: {$nin: %s}"})
+    void when_no_index_searches_a_long_list_then_postgres_does_not_walk_it_for_each_row(String condition) {
+        fill();
+        String filter = "{" + condition.formatted(list(2000, i -> "" + 2 * i)) + "}";
+        assertEquals(500, items.countDocuments(json(filter)));
+        String plan = plan(filter).get("plan").toString();
+        assertFalse(plan.contains("= ANY") || plan.contains("&&"), plan);
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{other: 1}", "{a: 1}", "{b: 1}", "{a: 1, b: 1}"})
+    void when_a_disjunction_has_many_pairs_then_postgres_returns_only_documents_with_their_values(String index) {
+        fill(index);
+        for (int count : new int[] {200, 1200}) {
+            BsonDocument plan = plan(pairs(count, "{a: %d, b: 'v%d'}"));
+            assertEquals(50, rowsFromPostgres(plan));
+            assertEquals(
+                    index.contains("other") ? 1000 : 50,
+                    plan.getNumber("docsExamined").intValue());
+            assertTrue(plan.getString("sql").getValue().length() < 10_000);
+        }
+    }
+
+    @Test
+    void when_the_alternatives_have_different_fields_then_each_uses_its_index() {
+        fill("{a: 1}", "{list: 1}");
+        for (String format : List.of("{_id: %d, a: {$gte: %d}}", "{a: %d}, {list: %d, b: /v/}")) {
+            assertTrue(plan(pairs(1200, format)).getNumber("docsExamined").intValue() <= 100, format);
+        }
+    }
+
+    @Test
+    void when_two_long_lists_fit_one_index_then_it_is_not_searched_for_each_combination() {
+        fill("{a: 1, b: 1}");
+        String filter = "{a: {$in: %s}, b: {$in: %s}}".formatted(list(400, i -> "" + i), list(400, i -> "'v" + i + "'"));
+        assertEquals(400, items.countDocuments(json(filter)));
+        String sql = plan(filter).getString("sql").getValue();
+        assertTrue(sql.contains("'a') COLLATE \"C\" = ANY") && !sql.contains("'b') COLLATE \"C\" = ANY"), sql);
+    }
+
+    @Test
+    void when_a_disjunction_runs_in_memory_then_only_alternatives_with_the_values_of_the_document_are_tested() {
+        AtomicInteger tests = new AtomicInteger();
+        Filter counted = new Filter.Other(Path.ID, false, value -> tests.incrementAndGet() > 0);
+        Filter filter = new Filter.Or(IntStream.range(0, 1200)
+                .<Filter>mapToObj(i -> new Filter.And(List.of(
+                        counted, FilterParser.in(Path.of("few"), List.of(1)), FilterParser.in(Path.of("a"), List.of(i)))))
+                .toList());
+        assertTrue(filter.matches(new Document("few", 1).append("a", List.of(-1, 1100.0))));
+        assertEquals(1, tests.get());
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void when_a_filter_is_long_then_it_finds_the_same_documents_as_its_parts(boolean indexed) {
+        List<BsonDocument> stored =
+                IntStream.range(0, 100).mapToObj(new Examples(5)::document).toList();
+        items.insertMany(stored);
+        if (indexed) {
+            documents("{a: 1}", "{b: 1, c: 1}", "{'a.b': 1}").forEach(items::createIndex);
+        }
+        List<String> formats = List.of(
+                "{a: %s}", "{'a.b': %s}", "{a: %s, b: {$in: [1, 'A', null]}}", "{b: %1$s}, {c: %1$s, a: {$gt: 0}}");
+        for (String collation : List.of("{locale: 'simple'}", "{locale: 'en', strength: 2}")) {
+            Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(Examples.convert(json(collation))));
+            for (int known : new int[] {8, VALUES.size()}) {
+                IntFunction<String> value = i -> i < known ? VALUES.get(i) : "" + i;
+                for (String format : formats) {
+                    String alternatives = list(40, i -> format.formatted(value.apply(i)));
+                    List<Filter> parts = pipeline(alternatives.substring(1, alternatives.length() - 1)).stream()
+                            .map(part -> FilterParser.parse(Examples.convert(part), variables))
+                            .toList();
+                    for (String operator : List.of("$or", "$nor")) {
+                        String command = "{find: 'items', sort: {_id: 1}, batchSize: 999, collation: %s, filter: {%s: %s}}"
+                                .formatted(collation, operator, alternatives);
+                        assertIterableEquals(
+                                stored.stream()
+                                        .filter(document -> operator.equals("$or")
+                                                == parts.stream().anyMatch(part -> part.matches(Examples.convert(document))))
+                                        .toList(),
+                                database.runCommand(json(command), BsonDocument.class)
+                                        .getDocument("cursor")
+                                        .getArray("firstBatch"),
+                                command);
+                    }
+                }
+            }
+        }
+    }
+}
