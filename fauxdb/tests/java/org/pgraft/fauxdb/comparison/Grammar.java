@@ -11,8 +11,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.bson.BsonDocument;
 
 /**
@@ -20,10 +23,11 @@ import org.bson.BsonDocument;
  *
  * <p>A line that is not indented is the name of a rule. The indented lines after it are its alternatives; {@code " | "}
  * also separates them. {@code 3* } before an alternative makes it three times as frequent. {@code <name>} stands for a
- * rule, and {@code <0..9>} for a number. Beyond some depth, only the first alternative is used, so it must not recurse.
+ * rule, {@code <0..9>} for a number, and {@code <name*2..9>} for so many texts of a rule with commas between them.
+ * Beyond some depth, only the first alternative is used, so it must not recurse.
  */
 final class Grammar {
-    private static final Pattern REFERENCE = Pattern.compile("<(?:([a-z_]+)|(\\d+)\\.\\.(\\d+))>");
+    private static final Pattern REFERENCE = Pattern.compile("<(?=\\w)([a-z_]+)?\\*?(?:(\\d+)\\.\\.(\\d+))?>");
     private static final Pattern WEIGHT = Pattern.compile("(?:(\\d+)\\* )?(.*)");
     private static final int MAX_DEPTH = 8;
 
@@ -60,16 +64,21 @@ final class Grammar {
         return BsonDocument.parse(expand(rule, 0));
     }
 
-    List<String> alternatives(String rule) {
-        return Objects.requireNonNull(rules.get(rule), rule);
-    }
-
     private String expand(String rule, int depth) {
-        List<String> alternatives = alternatives(rule);
+        List<String> alternatives = Objects.requireNonNull(rules.get(rule), rule);
         return REFERENCE
                 .matcher(alternatives.get(depth > MAX_DEPTH ? 0 : random.nextInt(alternatives.size())))
-                .replaceAll(found -> found.group(1) != null
-                        ? Matcher.quoteReplacement(expand(found.group(1), depth + 1))
-                        : "" + random.nextInt(Integer.parseInt(found.group(2)), Integer.parseInt(found.group(3)) + 1));
+                .replaceAll(found -> Matcher.quoteReplacement(replace(found, depth)));
+    }
+
+    private String replace(MatchResult reference, int depth) {
+        int number = reference.group(2) == null
+                ? 1
+                : random.nextInt(Integer.parseInt(reference.group(2)), Integer.parseInt(reference.group(3)) + 1);
+        return reference.group(1) == null
+                ? "" + number
+                : Stream.generate(() -> expand(reference.group(1), depth + 1))
+                        .limit(number)
+                        .collect(Collectors.joining(", "));
     }
 }
