@@ -226,9 +226,12 @@ COMMENT ON FUNCTION fauxdb.record_removal(regclass, text, text) IS
 CREATE OR REPLACE FUNCTION fauxdb.record_database_drop(dropped text) RETURNS void
 LANGUAGE sql SECURITY DEFINER SET search_path = pg_catalog, pg_temp AS $$
     INSERT INTO fauxdb.changes (operation, database, readers)
-    SELECT 'dropDatabase', dropped, array_agg(DISTINCT reader) FROM fauxdb.changes, unnest(readers) reader
-     WHERE position IS NULL AND xid = pg_current_xact_id() AND database = dropped
-    HAVING count(*) > 0 AND NOT EXISTS (SELECT FROM fauxdb.collections WHERE database = dropped)
+    WITH drops AS (SELECT * FROM fauxdb.changes WHERE readers IS NOT NULL AND database = dropped)
+    -- Earlier transactions of the same command have dropped the other collections.
+    SELECT 'dropDatabase', dropped, array_agg(DISTINCT reader) FROM drops, unnest(readers) reader
+     WHERE id > (SELECT coalesce(max(id), 0) FROM drops WHERE operation = 'dropDatabase')
+    HAVING bool_or(position IS NULL AND xid = pg_current_xact_id())
+       AND NOT EXISTS (SELECT FROM fauxdb.collections WHERE database = dropped)
 $$;
 COMMENT ON FUNCTION fauxdb.record_database_drop(text) IS
     'record that this transaction has dropped the last collections of a database';

@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.command;
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Instant;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Code;
@@ -71,6 +72,13 @@ record Call(Services services, Client client, Request request, Work work, boolea
     Collection target(boolean create) {
         Collection collection = create ? services.catalog().findOrCreate(work, request.namespace()) : collection();
         return collection == null ? null : collection.validating(!fields().flag("bypassDocumentValidation", false));
+    }
+
+    /**
+     * Runs a statement so that the command can continue after its failure. An error ends a client's transaction anyway.
+     */
+    <T> T guarded(Supplier<T> statement) {
+        return optimistic || request.inTransaction() ? statement.get() : work.undoOnError(statement);
     }
 
     /** The query of a command or a statement, without skip and limit. */

@@ -115,9 +115,9 @@ final class Commands {
         add(
                 "update",
                 Kind.WRITE,
-                Writes::update,
+                Statements::run,
                 "updates ordered bypassDocumentValidation bypassEmptyTsReplacement let");
-        add("delete", Kind.WRITE, Writes::delete, "deletes ordered bypassDocumentValidation let");
+        add("delete", Kind.WRITE, Statements::run, "deletes ordered bypassDocumentValidation let");
         add(
                 "findAndModify findandmodify",
                 Kind.WRITE,

@@ -15,7 +15,6 @@ import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.cancel.Cancellation;
 import org.pgraft.fauxdb.command.Commands.Command;
 import org.pgraft.fauxdb.command.Commands.Kind;
-import org.pgraft.fauxdb.config.Share;
 import org.pgraft.fauxdb.session.WriteId;
 import org.pgraft.fauxdb.storage.SqlFailure;
 
@@ -42,11 +41,19 @@ public final class Dispatcher {
     /**
      * @param reply also for an error; null to close the connection
      * @param concern if not null, the reply must wait for these additional fields; canceling it ends the wait
-     * @param retry if not null, there is no reply yet, and this must run in the lane {@link Lane#WAITS_FOR_LOCK}
+     * @param retry if not null, there is no reply yet, and the command needs a further attempt
      */
-    public record Result(Document reply, CompletableFuture<Document> concern, Supplier<Result> retry) {
+    public record Result(Document reply, CompletableFuture<Document> concern, Retry retry) {
         static final Result CLOSE = new Result(null, null, null);
     }
+
+    /**
+     * The next attempt of a write, after a wait for a lock or after a part.
+     *
+     * @param ready the attempt must not start before
+     * @param begun whether a part has ended, so that the command continues without its client
+     */
+    public record Retry(Lane lane, CompletableFuture<Void> ready, boolean begun, Supplier<Result> attempt) {}
 
     private static final Set<String> BATCH_WRITES = Set.of("insert", "update", "delete");
     private static final Histogram DURATION = Histogram.build(
@@ -63,7 +70,7 @@ public final class Dispatcher {
 
     public Dispatcher(Services services) {
         this.services = services;
-        lockWaits = new LockWaits(Share.WAITING_WRITES.of(services.settings().maxPostgresConnections()));
+        lockWaits = new LockWaits(services.settings());
     }
 
     /**
@@ -116,32 +123,71 @@ public final class Dispatcher {
         return client.isLoggedIn() && !services.postgres().accounts().isValid(client.account);
     }
 
-    /** @param patience see {@link LockWaits#attempt} */
-    private record Attempt(Client client, Request request, Start start, Duration patience) {}
+    /** What lasts from one attempt of a command to the next. One thread at a time uses it. */
+    private static final class Attempt {
+        final Client client;
+        final Request request;
+        final Start start;
+        boolean first = true;
+
+        /** Null unless it is a write outside a transaction. */
+        Execution write;
+
+        /** See {@link LockWaits#attempt}. */
+        Duration patience;
+
+        /** When the command began, or its last part ended. */
+        long progressNanos;
+
+        Attempt(Client client, Request request, Start start) {
+            this.client = client;
+            this.request = request;
+            this.start = start;
+            progressNanos = start.nanos;
+        }
+
+        /** Null unless the command commits in parts. */
+        Parts parts() {
+            return write == null ? null : write.parts();
+        }
+
+        boolean hasBegun() {
+            return parts() != null && parts().hasBegun();
+        }
+    }
 
     public Result execute(Client client, Request request) {
-        return execute(new Attempt(client, request, start(), null));
+        return execute(new Attempt(client, request, start()));
     }
 
     private Result execute(Attempt attempt) {
         Client client = attempt.client;
         Request request = attempt.request;
-        if (hasLostAccess(client)) {
-            // The driver connects again, and then reports the failed login.
-            return Result.CLOSE;
-        }
         Supplier<Document> command = () -> runWithArrays(attempt).append("ok", 1.0);
+        Supplier<Document> injected = () -> services.failPoints().around(client, request, command);
         try {
-            return complete(
-                    client,
-                    request,
-                    attempt.start,
-                    attempt.patience != null
-                            ? command
-                            : () -> services.failPoints().around(client, request, command));
+            // After a lost access, the driver connects again, and then reports the failed login.
+            Result result = hasLostAccess(client)
+                    ? Result.CLOSE
+                    : complete(client, request, attempt.start, attempt.first ? injected : command);
+            if (attempt.parts() != null) {
+                attempt.parts().end(result.reply);
+            }
+            return result;
         } catch (LockWaits.Blocked blocked) {
-            return new Result(null, null, () -> execute(new Attempt(client, request, attempt.start, blocked.patience)));
+            attempt.patience = blocked.patience;
+            Duration waited = Duration.ofNanos(System.nanoTime() - attempt.progressNanos);
+            return retry(attempt, Lane.WAITS_FOR_LOCK, lockWaits.pause(waited));
+        } catch (Parts.Unfinished unfinished) {
+            attempt.patience = null;
+            attempt.progressNanos = System.nanoTime();
+            return retry(attempt, Lane.NEEDS_CONNECTION, CompletableFuture.completedFuture(null));
         }
+    }
+
+    private Result retry(Attempt attempt, Lane lane, CompletableFuture<Void> ready) {
+        attempt.first = false;
+        return new Result(null, null, new Retry(lane, ready, attempt.hasBegun(), () -> execute(attempt)));
     }
 
     /** Turns the reply or the error of a command into its result. */
@@ -154,7 +200,7 @@ public final class Dispatcher {
             if (client.isLoggedIn() || !services.settings().authentication()) {
                 services.activity().latencies.add(request, System.nanoTime() - start.nanos);
             }
-        } catch (LockWaits.Blocked e) {
+        } catch (LockWaits.Blocked | Parts.Unfinished e) {
             throw e;
         } catch (RuntimeException | Error e) {
             ERRORS.labels(label).inc();
@@ -235,6 +281,10 @@ public final class Dispatcher {
         Client client = attempt.client;
         Request request = attempt.request;
         Command command = Commands.of(request);
+        if (attempt.hasBegun() && services.monitor().status().version() != attempt.start.version) {
+            // A server that is the primary again may have lost the earlier parts.
+            throw Code.InterruptedDueToReplStateChange.error("the primary changed during the write");
+        }
         Document unsatisfied = admit(client, request, command);
         Document reply;
         try {
@@ -246,7 +296,10 @@ public final class Dispatcher {
                 reply = new Execution(services, client, request, command).run();
             } else {
                 Cancellation.check();
-                Execution write = new Execution(services, client, request, command);
+                if (attempt.write == null) {
+                    attempt.write = new Execution(services, client, request, command);
+                }
+                Execution write = attempt.write;
                 reply = lockWaits.attempt(client.user, request, write.isSingleWrite(), attempt.patience, write::run);
             }
         } finally {

@@ -91,7 +91,7 @@ public final class DryRun {
         Fields fields = new Fields("update", statement);
         Filter filter = query(fields, "q");
         if (fields.has("u")) {
-            Writes.parseUpdate(fields.allow(Writes.UPDATE_FIELDS), "u", filter, variables(fields));
+            Writes.parseUpdate(fields.allow(Statements.UPDATE_FIELDS), "u", filter, variables(fields));
         }
     }
 

@@ -12,7 +12,7 @@ import org.pgraft.fauxdb.storage.Work;
 
 /**
  * Runs a command outside a transaction of its client. It takes a connection, commits, and repeats the command after a
- * concurrent change of the schema. One thread uses an instance.
+ * concurrent change of the schema. One thread at a time uses an instance.
  */
 final class Execution {
     private static final int MAX_ATTEMPTS = 10;
@@ -26,6 +26,9 @@ final class Execution {
     /** Null unless it is a retryable write. */
     private final WriteId id;
 
+    /** Null unless the command commits in parts. A retryable write cannot: it commits together with its reply. */
+    private final Parts parts;
+
     Execution(Services services, Client client, Request request, Command command) {
         this.services = services;
         this.client = client;
@@ -35,6 +38,12 @@ final class Execution {
         id = command.kind() == Kind.WRITE && request.body().containsKey("txnNumber")
                 ? SessionCommands.writeId(client, request)
                 : null;
+        parts = Writes.hasStatements(request) && !singleWrite && id == null ? new Parts(request) : null;
+    }
+
+    /** Null if the command is one transaction. */
+    Parts parts() {
+        return parts;
     }
 
     /** Whether the command needs at most one INSERT, UPDATE or DELETE. */
@@ -50,12 +59,14 @@ final class Execution {
     /**
      * @param lockWait the limit for each wait for a lock; null for none
      * @throws LockWaits.Blocked after this limit
+     * @throws Parts.Unfinished if a further call must run the next part
      */
     Document run(Duration lockWait) {
         if (id != null) {
             services.transactions().supersede(id);
         }
         try (Work work = services.postgres().open(client.user)) {
+            boolean canceledBefore = false;
             for (int attempt = 1; ; attempt++) {
                 boolean optimistic = attempt == 1 && singleWrite && Concerns.maxTime(request) == 0;
                 long begun = System.nanoTime();
@@ -70,7 +81,8 @@ final class Execution {
                                 Duration.ofNanos(System.nanoTime() - begun).minus(lockWait));
                     }
                     // A limit that expires just as the lock is granted can be reported as a cancel request.
-                    boolean lateTimeout = lockWait != null && e.isCanceled() && attempt == 1;
+                    boolean lateTimeout = lockWait != null && e.isCanceled() && !canceledBefore;
+                    canceledBefore |= lateTimeout;
                     boolean again = (e.isConflict() && attempt < MAX_ATTEMPTS)
                             || (optimistic && e.isDocumentError())
                             || lateTimeout;
@@ -97,7 +109,10 @@ final class Execution {
     /** Returns null if the deferred write has found its document changed. */
     private Document attempt(Work work, boolean optimistic, Duration lockWait) {
         boolean writes = Dispatcher.writes(command, request);
-        if (optimistic) {
+        Call call = new Call(services, client, request, work, optimistic);
+        if (parts != null) {
+            return parts.run(call, lockWait);
+        } else if (optimistic) {
             work.deferWrite();
         } else if (writes) {
             work.begin();
@@ -105,7 +120,7 @@ final class Execution {
         if (lockWait != null) {
             work.limitLockWait(lockWait);
         }
-        Document reply = command.run().apply(new Call(services, client, request, work, optimistic));
+        Document reply = command.run().apply(call);
         return !writes || work.commit(id == null ? null : id.record(reply)) ? reply : null;
     }
 

@@ -2,22 +2,25 @@ package org.pgraft.fauxdb.command;
 
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Semaphore;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import org.pgraft.fauxdb.config.Settings;
+import org.pgraft.fauxdb.config.Share;
 
 /**
  * Limits how long writes outside transactions wait for locks, and how many of them do.
  *
- * <p>The first attempt of a write waits only briefly. Then it rolls back, frees its thread and its connection, and
- * queues for one of a few other threads. There it tries again, as often as necessary. So a deadlock ends at once, and
- * blocked writers cannot occupy all connections.
+ * <p>The first attempt of a write waits only briefly. Then it rolls back, pauses without a thread and a connection, and
+ * tries again, as often as necessary. So a deadlock ends at once, and blocked writers cannot occupy all connections.
  *
- * <p>Repeated batches of one user on one collection take turns. Otherwise they would deadlock again. Other writes can
- * take any time, so a write that gets no turn or no permit still makes a short attempt.
+ * <p>A few repeated attempts may wait in PostgreSQL, so that they also get a lock that is never free for long. All
+ * others only look whether the lock is free. So no write waits for the wait of another one.
  *
  * <p>Thread-safe.
  */
@@ -29,6 +32,11 @@ final class LockWaits {
     private static final Duration FIRST_OF_SINGLE_WRITE = Duration.ofMillis(100);
 
     private static final Duration LATER = Duration.ofMillis(250);
+
+    /** For a repeated attempt that may not wait. */
+    private static final Duration LOOK = Duration.ofMillis(2);
+
+    private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
 
     /** Ends an attempt that has had no effect, and must be repeated. */
     static final class Blocked extends RuntimeException {
@@ -44,12 +52,22 @@ final class LockWaits {
         }
     }
 
-    private final Semaphore waiting;
-    private final Map<List<Object>, Semaphore> turns = new ConcurrentHashMap<>();
+    /**
+     * What only one write at a time waits for in PostgreSQL. The writers of one document leave the other places free.
+     * All batches on a collection have the same target, because they could deadlock again.
+     *
+     * @param user anybody can name a collection, so users do not share targets
+     */
+    private record Target(String user, List<Object> documents) {}
 
-    /** @param limit how many writes may wait for longer than a first attempt */
-    LockWaits(int limit) {
-        waiting = new Semaphore(limit, true);
+    private final int limit;
+    private final int userLimit;
+    private final Set<Target> waiting = new HashSet<>();
+    private final AtomicInteger paused = new AtomicInteger();
+
+    LockWaits(Settings settings) {
+        limit = Share.WAITING_WRITES.of(settings.maxPostgresConnections());
+        userLimit = Share.WAITING_WRITES.of(settings.maxUserConnections());
     }
 
     /**
@@ -59,47 +77,44 @@ final class LockWaits {
      * @throws Blocked if the write must be repeated
      */
     <T> T attempt(String user, Request request, boolean single, Duration patience, Function<Duration, T> write) {
-        Duration first = single ? FIRST_OF_SINGLE_WRITE : FIRST_OF_BATCH;
         if (patience == null) {
-            return write.apply(first);
-        } else if (single) {
-            return repeat(first, patience, write);
+            return write.apply(single ? FIRST_OF_SINGLE_WRITE : FIRST_OF_BATCH);
         }
-        // Anybody can name a collection, so users do not share turns.
-        List<Object> collection =
-                Arrays.asList(user, request.database(), request.body().get(request.name()));
-        Semaphore turn = turns.computeIfAbsent(collection, name -> new Semaphore(1, true));
-        if (!acquire(turn)) {
-            return write.apply(first);
-        }
-        try {
-            return repeat(first, patience, write);
-        } finally {
-            // A race here costs at most one more deadlock.
-            if (!turn.hasQueuedThreads()) {
-                turns.remove(collection, turn);
-            }
-            turn.release();
-        }
-    }
-
-    private <T> T repeat(Duration first, Duration patience, Function<Duration, T> write) {
-        if (!acquire(waiting)) {
-            return write.apply(first);
+        Target target = new Target(
+                user,
+                Arrays.asList(
+                        request.database(),
+                        request.body().get(request.name()),
+                        single ? Writes.filterOfSingleWrite(request) : null));
+        if (!enter(target)) {
+            return write.apply(LOOK);
         }
         try {
             return write.apply(patience);
         } finally {
-            waiting.release();
+            leave(target);
         }
     }
 
-    private static boolean acquire(Semaphore semaphore) {
-        try {
-            return semaphore.tryAcquire(LATER.toMillis(), TimeUnit.MILLISECONDS);
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new IllegalStateException(e);
-        }
+    private synchronized boolean enter(Target target) {
+        long own = waiting.stream()
+                .filter(other -> Objects.equals(other.user, target.user))
+                .count();
+        return waiting.size() < limit && own < userLimit && waiting.add(target);
+    }
+
+    private synchronized void leave(Target target) {
+        waiting.remove(target);
+    }
+
+    /**
+     * Completes when a write should try again. The pause is a quarter of its wait so far. Its limit grows with the
+     * number of writes that pause, so that long waits together cause at most 500 attempts per second.
+     */
+    CompletableFuture<Void> pause(Duration waited) {
+        long longest = MAX_PAUSE.toMillis() + 2L * paused.getAndIncrement();
+        CompletableFuture<Void> end = new CompletableFuture<>();
+        end.thenRun(paused::decrementAndGet);
+        return end.completeOnTimeout(null, Math.min(waited.toMillis() / 4, longest), TimeUnit.MILLISECONDS);
     }
 }

@@ -20,7 +20,7 @@ public final class Operation {
         /** For a thread. */
         QUEUED,
         RUNNING,
-        /** For changes or for standbys, without a thread. */
+        /** For changes, for standbys or for a lock, without a thread. */
         WAITING
     }
 

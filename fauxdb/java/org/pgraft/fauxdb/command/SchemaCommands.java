@@ -3,6 +3,7 @@ package org.pgraft.fauxdb.command;
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Function;
@@ -25,6 +26,9 @@ import org.pgraft.fauxdb.storage.Work;
 
 /** The commands that create, change and drop collections and indexes. */
 final class SchemaCommands {
+    /** A drop locks the table and each of its indexes, and PostgreSQL has room for only a few thousand locks. */
+    private static final int DROPS_PER_COMMIT = 16;
+
     private SchemaCommands() {}
 
     /**
@@ -160,8 +164,16 @@ final class SchemaCommands {
 
     static Document dropDatabase(Call call) {
         String database = Namespace.checkDatabase(call.request().database());
-        for (Catalog.Table table : Catalog.list(call.work(), database)) {
-            exclusively(call, table.namespace(), schema -> schema.find() == null ? null : schema.drop());
+        // Change streams report the end of a database only if its last transaction has dropped a collection.
+        List<Catalog.Table> tables = Catalog.list(call.work(), database).stream()
+                .sorted(Comparator.comparing(table -> !table.options().containsKey("viewOn")))
+                .toList();
+        for (int i = 0; i < tables.size(); i++) {
+            if (i > 0 && (tables.size() - i) % DROPS_PER_COMMIT == 0) {
+                call.work().commit(null);
+                call.work().begin();
+            }
+            exclusively(call, tables.get(i).namespace(), schema -> schema.find() == null ? null : schema.drop());
         }
         Schema.dropIfEmpty(call.work(), database);
         return new Document("dropped", database);

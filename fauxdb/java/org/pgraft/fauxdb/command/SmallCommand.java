@@ -3,7 +3,6 @@ package org.pgraft.fauxdb.command;
 import de.bwaldvogel.mongo.bson.Document;
 import java.util.Collections;
 import java.util.Set;
-import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
 import org.pgraft.fauxdb.query.Path;
@@ -32,15 +31,8 @@ record SmallCommand(Task task, Kind kind, Object value) {
             return switch (request.name()) {
                 case "find" -> find(task, request.fields());
                 case "insert" -> of(task, Path.ID, null);
-                case "findAndModify" -> change(task, request.body().get("query"));
-                case "update", "delete" ->
-                    Writes.isSingleWrite(request)
-                            ? change(
-                                    task,
-                                    Bson.decode(request.batch(request.name() + "s")
-                                                    .get(0))
-                                            .get("q"))
-                            : null;
+                case "findAndModify", "update", "delete" ->
+                    Writes.isSingleWrite(request) ? change(task, Writes.filterOfSingleWrite(request)) : null;
                 default -> null;
             };
         } catch (RuntimeException e) {

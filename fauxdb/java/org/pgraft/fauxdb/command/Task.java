@@ -5,6 +5,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.command.Dispatcher.Result;
+import org.pgraft.fauxdb.command.Dispatcher.Retry;
 
 /**
  * A command that waits for its execution.
@@ -23,11 +24,13 @@ public record Task(
         Consumer<Supplier<Result>> answer) {
     /** Executes the command alone, in this thread. */
     public void run(Dispatcher dispatcher) {
-        run(() -> dispatcher.execute(client, request));
+        answer.accept(() -> abandoned.getAsBoolean() ? Result.CLOSE : dispatcher.execute(client, request));
     }
 
-    /** Makes an attempt, unless the command was abandoned. */
-    public void run(Supplier<Result> attempt) {
-        answer.accept(() -> abandoned.getAsBoolean() ? Result.CLOSE : attempt.get());
+    /** Makes a further attempt in this thread. */
+    public void run(Retry retry) {
+        answer.accept(() -> !retry.begun() && abandoned.getAsBoolean()
+                ? Result.CLOSE
+                : retry.attempt().get());
     }
 }

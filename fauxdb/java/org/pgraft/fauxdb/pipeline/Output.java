@@ -57,7 +57,7 @@ public final class Output {
             Collection target =
                     context.catalog().findOrCreate(context.work(), namespace).validating(validate);
             if (out) {
-                target.deleteAll(Filter.all());
+                target.clear();
             }
             while (result.nextLength() > 0) {
                 Document document = Bson.decode(result.next());

@@ -10,4 +10,7 @@ import java.util.Set;
  */
 public record Selection(Set<String> names, boolean keep) {
     public static final Selection ALL = new Selection(Set.of(), false);
+
+    /** For a caller that needs no field at all, not even {@code _id}. */
+    public static final Selection NONE = new Selection(Set.of(), true);
 }

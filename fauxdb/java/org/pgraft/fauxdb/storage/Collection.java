@@ -38,7 +38,15 @@ public final class Collection {
      * A document before and after a write. The latter is null if it was deleted, and the same object if nothing
      * changed.
      */
-    public record Change(Document before, Document after) {}
+    public record Change(Document before, Document after) {
+        @SuppressWarnings("ReferenceEquality")
+        public boolean isModified() {
+            return after != before;
+        }
+    }
+
+    /** The write for a change of a row. It finds no row if that has changed since it was read. */
+    record Rewrite(Row row, Change change, Prepared document, Sql statement) {}
 
     /** A result of up to this many rows needs no cursor in PostgreSQL. */
     private static final int SMALL_RESULT = 101;
@@ -56,6 +64,12 @@ public final class Collection {
 
     public Definition definition() {
         return definition;
+    }
+
+    /** Tells the table from a later one with the same name. It keeps its name until the transaction ends. */
+    public long oid() {
+        return query(Sql.of("SELECT ?::text::regclass::oid", table), row -> row.getLong(1))
+                .get(0);
     }
 
     private Sql guard(Sql statement) {
@@ -177,17 +191,22 @@ public final class Collection {
     }
 
     /** The current version of a row; null if it was deleted or no longer matches. */
-    private Row reread(Row row, Filter filter, String locking) {
-        return query(
-                        Sql.concat(
-                                "SELECT " + Columns.WHOLE.text().replace("version", "xmin"),
-                                Search.metadataColumn(definition, filter, row),
-                                Sql.of(" FROM " + table + " WHERE key = ?" + locking, row.key())),
-                        Collection::row)
-                .stream()
-                .filter(current -> current.version().equals(row.version()) || filter.matches(current.annotated()))
+    Row reread(Row row, Filter filter, String locking) {
+        return current(Columns.WHOLE, row, filter, Sql.of("key = ?" + locking, row.key())).stream()
+                .filter(current -> current.stillMatches(row, filter))
                 .findAny()
                 .orElse(null);
+    }
+
+    /** Reads rows again, with the same kind of metadata as one that the filter has found. */
+    List<Row> current(Sql columns, Row found, Filter filter, Sql where) {
+        return query(
+                Sql.concat(
+                        "SELECT " + columns.text().replace("version", "xmin"),
+                        Search.metadataColumn(definition, filter, found),
+                        " FROM " + table + " WHERE ",
+                        where),
+                Collection::row);
     }
 
     public long count(Query query) {
@@ -303,7 +322,7 @@ public final class Collection {
         String insert = "INSERT INTO " + table + " (doc, bson) ";
         if (documents.size() == 1) {
             write(
-                    Sql.of(insert + "VALUES (?::jsonb, ?)", documents.get(0).json, documents.get(0).bson),
+                    guard(Sql.of(insert + "VALUES (?::jsonb, ?)", documents.get(0).json, documents.get(0).bson)),
                     documents.get(0));
         } else {
             work.write(guard(Sql.of(
@@ -313,13 +332,14 @@ public final class Collection {
         }
     }
 
+    /** @param document null for a delete */
     private boolean write(Sql sql, Prepared document) {
         try {
-            return work.write(guard(sql));
+            return work.write(sql);
         } catch (SqlFailure e) {
             String name = e.violatedIndex();
             Index index = name == null ? null : definition.owner(name);
-            throw index == null
+            throw index == null || document == null
                     ? e
                     : e.duplicateEntry() != null
                             ? DuplicateKey.ofEntry(definition.namespace(), index, e.duplicateEntry())
@@ -335,37 +355,50 @@ public final class Collection {
      *     an {@link Update}
      * @return null if the document is gone or no longer matches the filter
      */
-    public Change modify(Row found, Filter filter, UnaryOperator<Document> function) {
-        Row row = found;
-        for (int attempt = 0; row != null; attempt++) {
-            Document before = row.document();
-            Document after = function.apply(before);
-            Sql same = Sql.of(" WHERE key = ? AND xmin = ?::xid", row.key(), row.version());
-            byte[] bson = after == null ? null : Bson.encode(after);
-            if (Arrays.equals(bson, row.bson())) {
-                return new Change(before, before);
-            }
-            if (after != null
-                    && (!"moderate".equals(definition.options().get("validationLevel"))
-                            || (validator != null && validator.matches(before)))) {
-                validate(after);
-            }
-            Prepared next = after == null ? null : encode(after, bson);
-            Document difference = definition.recorded() && function instanceof Update update && !update.isReplacement()
-                    ? Difference.between(before, after)
-                    : null;
-            if (next == null
-                    ? work.write(guard(Sql.concat("DELETE FROM ", table, same)))
-                    : write(Sql.concat(update(next, difference), same), next)) {
-                return new Change(before, after);
-            }
-            if (attempt > 0) {
-                throw Code.Unauthorized.error(
-                        "a trigger or a row security policy has prevented the change of a document");
-            }
-            row = reread(row, filter, " FOR UPDATE");
+    Change modify(Row row, Filter filter, UnaryOperator<Document> function) {
+        Rewrite rewrite = rewrite(row, function);
+        return apply(rewrite) ? rewrite.change : modifyLocked(row, filter, function);
+    }
+
+    /** Like {@link #modify}, for a row that is known to have changed. */
+    Change modifyLocked(Row outdated, Filter filter, UnaryOperator<Document> function) {
+        Row row = reread(outdated, filter, " FOR UPDATE");
+        if (row == null) {
+            return null;
         }
-        return null;
+        Rewrite rewrite = rewrite(row, function);
+        if (!apply(rewrite)) {
+            throw Code.Unauthorized.error("a trigger or a row security policy has prevented the change of a document");
+        }
+        return rewrite.change;
+    }
+
+    private boolean apply(Rewrite rewrite) {
+        return !rewrite.change.isModified() || write(rewrite.statement, rewrite.document);
+    }
+
+    /** Computes and checks a change, without I/O. */
+    Rewrite rewrite(Row row, UnaryOperator<Document> function) {
+        Document before = row.document();
+        Document after = function.apply(before);
+        Change change = new Change(before, after);
+        Sql same = Sql.of(" WHERE key = ? AND xmin = ?::xid", row.key(), row.version());
+        if (after == null) {
+            return new Rewrite(row, change, null, guard(Sql.concat("DELETE FROM ", table, same)));
+        }
+        byte[] bson = Bson.encode(after);
+        if (Arrays.equals(bson, row.bson())) {
+            return new Rewrite(row, new Change(before, before), null, null);
+        }
+        if (!"moderate".equals(definition.options().get("validationLevel"))
+                || (validator != null && validator.matches(before))) {
+            validate(after);
+        }
+        Prepared next = encode(after, bson);
+        Document difference = definition.recorded() && function instanceof Update update && !update.isReplacement()
+                ? Difference.between(before, after)
+                : null;
+        return new Rewrite(row, change, next, guard(Sql.concat(update(next, difference), same)));
     }
 
     /** @param difference the changed fields, for the trigger that records the change; null for a replacement */
@@ -406,15 +439,8 @@ public final class Collection {
         }
     }
 
-    /** Deletes all documents that match, and returns their number. */
-    public long deleteAll(Filter filter) {
-        FilterSql.Condition condition = new FilterSql(Map.of(), definition).translate(filter);
-        if (condition.exact()) {
-            return work.execute(guard(Sql.concat("DELETE FROM ", table, " WHERE ", condition.sql())));
-        }
-        try (Stream<Row> rows = find(Query.of(filter))) {
-            return rows.filter(row -> modify(row, filter, document -> null) != null)
-                    .count();
-        }
+    /** Deletes all documents with one statement. */
+    public void clear() {
+        work.execute(guard(Sql.of("DELETE FROM " + table)));
     }
 }

@@ -17,6 +17,9 @@ final class Columns {
     private static final Sql WHOLE_IF_SMALL = Sql.of("key, version, CASE WHEN octet_length(bson) <= " + SMALL_BYTES
             + " THEN bson END," + " CASE WHEN bson IS NOT NULL THEN NULL WHEN octet_length(doc::text) <= " + SMALL_BYTES
             + " THEN doc END");
+
+    private static final Sql EMPTY = Sql.of("key, version, decode('0500000000', 'hex'), NULL");
+
     /** To send a shorter document costs less than to remove its fields in PL/pgSQL. */
     private static final int PROJECTED_BYTES = 8 << 10;
 
@@ -30,6 +33,8 @@ final class Columns {
     static Sql of(Selection selection, boolean single) {
         if (selection.equals(Selection.ALL)) {
             return single ? WHOLE : WHOLE_IF_SMALL;
+        } else if (selection.equals(Selection.NONE)) {
+            return EMPTY;
         }
         byte[][] bsonNames = selection.names().stream()
                 .map(name -> name.getBytes(StandardCharsets.UTF_8))

@@ -6,6 +6,7 @@ import java.sql.SQLException;
 import java.util.Map;
 import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.bson.Json;
+import org.pgraft.fauxdb.query.Filter;
 
 /**
  * A stored document.
@@ -32,6 +33,15 @@ public record Row(String key, String version, byte[] bson, Map<String, Object> m
 
     public Document document() {
         return Bson.decode(bson);
+    }
+
+    public Row withoutDocument() {
+        return new Row(key, version, null, metadata);
+    }
+
+    /** @param earlier a version of this row that has matched */
+    boolean stillMatches(Row earlier, Filter filter) {
+        return version.equals(earlier.version) || filter.matches(annotated());
     }
 
     /** From the {@link Columns}. */

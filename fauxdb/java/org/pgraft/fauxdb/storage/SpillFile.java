@@ -52,8 +52,8 @@ public final class SpillFile implements AutoCloseable {
     public void add(byte[] document) {
         bytes.addAndGet(document.length);
         if (TOTAL_BYTES.addAndGet(document.length) > MAX_TOTAL_BYTES) {
-            throw Code.QueryPlanKilled.error(
-                    "the temporary files of cursors and pipelines exceed " + MAX_TOTAL_BYTES + " bytes in total");
+            throw Code.QueryPlanKilled.error("temporary files exceed " + MAX_TOTAL_BYTES
+                    + " bytes in total; close unused cursors, or process fewer documents in one command");
         }
         try {
             for (ByteBuffer buffer = ByteBuffer.wrap(document); buffer.hasRemaining(); ) {

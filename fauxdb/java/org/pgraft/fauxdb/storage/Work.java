@@ -18,7 +18,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import java.util.stream.StreamSupport;
+import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.cancel.Cancellation;
+import org.postgresql.core.BaseConnection;
+import org.postgresql.core.TransactionState;
 
 /**
  * A connection to PostgreSQL for the time of a command, a cursor or a transaction. It starts in autocommit mode. All
@@ -202,6 +205,12 @@ public final class Work implements AutoCloseable {
         setTransaction(true);
     }
 
+    /** Starts a transaction whose commit cannot wait for a lock or violate a constraint. */
+    public void beginPart(Duration lockLimit) {
+        begin();
+        run("SET CONSTRAINTS ALL IMMEDIATE; SET LOCAL lock_timeout = " + lockLimit.toMillis());
+    }
+
     /** Starts a transaction with REPEATABLE READ. */
     public void beginSnapshot() {
         begin();
@@ -319,6 +328,10 @@ public final class Work implements AutoCloseable {
             execute(Sql.concat("SELECT ", record, inTransaction ? "; COMMIT" : ""));
         }
         if (inTransaction) {
+            if (call(() -> connection.unwrap(BaseConnection.class).getTransactionState()) == TransactionState.FAILED) {
+                // PostgreSQL would roll back without an error.
+                throw Code.Interrupted.error("operation was interrupted");
+            }
             // The driver sends nothing if the transaction has already ended.
             setTransaction(false);
         }

@@ -16,6 +16,7 @@ import org.pgraft.fauxdb.bson.Bson;
 import org.pgraft.fauxdb.command.Client;
 import org.pgraft.fauxdb.command.Dispatcher.Lane;
 import org.pgraft.fauxdb.command.Dispatcher.Result;
+import org.pgraft.fauxdb.command.Dispatcher.Retry;
 import org.pgraft.fauxdb.command.Operation;
 import org.pgraft.fauxdb.command.Replies;
 import org.pgraft.fauxdb.command.Request;
@@ -164,13 +165,15 @@ final class Connection extends ChannelInboundHandlerAdapter {
 
     private void submit(Message complete, Request request, int responseTo) {
         operation = server.activity.begin(client, request);
-        operation
-                .await(server.dispatcher.ready(client, request))
-                .thenRun(() -> schedule(complete, request, responseTo))
-                .exceptionally(wrapped -> {
-                    refuse(complete, wrapped.getCause());
-                    return null;
-                });
+        when(server.dispatcher.ready(client, request), complete, () -> schedule(complete, request, responseTo));
+    }
+
+    /** Runs an action when a future completes, or when the command is canceled. */
+    private void when(CompletableFuture<Void> ready, Message complete, Runnable action) {
+        operation.await(ready).thenRun(action).exceptionally(wrapped -> {
+            refuse(complete, wrapped.getCause());
+            return null;
+        });
     }
 
     private void schedule(Message complete, Request request, int responseTo) {
@@ -200,9 +203,10 @@ final class Connection extends ChannelInboundHandlerAdapter {
         boolean repeated = false;
         try {
             Result result = command.get();
-            if (result.retry() != null) {
-                Task task = task(complete, request, responseTo, Lane.WAITS_FOR_LOCK);
-                task.queue().execute(() -> task.run(result.retry()));
+            Retry retry = result.retry();
+            if (retry != null) {
+                Task task = task(complete, request, responseTo, retry.lane());
+                when(retry.ready(), complete, () -> task.queue().execute(() -> task.run(retry)));
                 repeated = true;
             }
             Document reply = result.reply();

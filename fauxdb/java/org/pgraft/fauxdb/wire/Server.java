@@ -69,7 +69,8 @@ public final class Server {
 
     private ThreadPoolExecutor threads(Dispatcher.Lane lane) {
         int all = settings.maxUserConnections();
-        int count = lane == Dispatcher.Lane.WAITS_FOR_LOCK ? Share.WAITING_WRITES.of(all) : all;
+        // One thread remains for the repeated writes that do not wait in PostgreSQL.
+        int count = lane == Dispatcher.Lane.WAITS_FOR_LOCK ? Share.WAITING_WRITES.of(all) + 1 : all;
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory("command"));
         pool.allowCoreThreadTimeOut(true);

@@ -50,6 +50,22 @@ final class ChangeStreamPrivilegesTest extends WithChangeStreams {
     }
 
     @Test
+    void when_a_database_is_dropped_in_parts_then_a_reader_of_its_first_collection_sees_the_end() {
+        items.insertOne(json("{_id: 0}"));
+        for (int number = 0; number < 16; number++) {
+            database.createCollection("later" + number);
+        }
+        POSTGRES.sql("CREATE ROLE early LOGIN PASSWORD 'secret' IN ROLE fauxdb_users; GRANT USAGE ON SCHEMA "
+                + database.getName() + " TO early; GRANT SELECT ON " + table + " TO early");
+        try (MongoClient reader = MongoClients.create(FAUXDB.uri().replace("//", "//early:secret@"));
+                MongoCursor<BsonDocument> stream =
+                        open(reader.getDatabase(database.getName()).watch())) {
+            database.drop();
+            assertEquals("drop items, dropDatabase, invalidate", summary(stream, 3));
+        }
+    }
+
+    @Test
     void when_a_stranger_grants_a_collection_to_all_then_its_changes_are_not_in_the_streams_of_others() {
         items.insertOne(json("{_id: 0}"));
         database.getCollection("bait", BsonDocument.class).insertOne(json("{_id: 0}"));

@@ -2,6 +2,7 @@ package org.pgraft.fauxdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
@@ -123,6 +124,55 @@ class ConcurrencyTest extends WithUsers {
             writes.join();
         }
         assertEquals(documents("{_id: 0, n: 13}", "{_id: 1, n: 1}"), all(own.find()));
+    }
+
+    /** Each attempt of a write on the collection of the user, as its kind and its limit for locks in milliseconds. */
+    private List<String> attempts() {
+        return POSTGRES.log()
+                .lines()
+                .filter(line -> line.contains("attempt of " + evil + ": "))
+                .map(line -> line.replaceAll(".*: |ms$", ""))
+                .toList();
+    }
+
+    /** The attempts from the second one of the delete to its third one; empty until then. */
+    private List<String> roundOfDelete() {
+        List<String> attempts = attempts();
+        int[] deletes = IntStream.range(0, attempts.size())
+                .filter(i -> attempts.get(i).startsWith("DELETE"))
+                .toArray();
+        return deletes.length < 3 ? List.of() : attempts.subList(deletes[1], deletes[2]);
+    }
+
+    @Test
+    void when_80_writes_wait_for_one_document_then_a_write_that_waits_for_another_is_not_queued_behind_them() {
+        own.insertMany(numbered(2, "n: 0"));
+        try (ClientSession first = evilClient.startSession();
+                ClientSession second = evilClient.startSession()) {
+            first.startTransaction();
+            second.startTransaction();
+            asEvil("""
+                CREATE FUNCTION EVIL.log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+                  RAISE LOG 'attempt of %: % %', 'EVIL', TG_OP, current_setting('lock_timeout'); RETURN NULL; END $$;
+                CREATE TRIGGER log BEFORE UPDATE OR DELETE ON EVIL.c EXECUTE FUNCTION EVIL.log()
+                """);
+            own.updateOne(first, json("{_id: 0}"), INCREMENT);
+            own.updateOne(second, json("{_id: 1}"), INCREMENT);
+            CompletableFuture<Void> writes = inBackground(80, number -> write(own, number));
+            Programs.await("many wait", () -> attempts().size() > 100);
+
+            CompletableFuture<Void> delete = inBackground(1, number -> own.deleteOne(json("{_id: 1}")));
+            Programs.await("the delete was repeated", () -> !roundOfDelete().isEmpty());
+            // A long wait of each other write would make the round take 20 seconds.
+            assertTrue(
+                    roundOfDelete().stream().filter("UPDATE 250"::equals).count() < 20, roundOfDelete()::toString);
+            second.commitTransaction();
+            delete.join();
+            assertFalse(writes.isDone());
+            first.commitTransaction();
+            writes.join();
+        }
+        assertEquals(documents("{_id: 0, n: 81}"), all(own.find()));
     }
 
     @Test

@@ -125,6 +125,22 @@ final class DisconnectTest extends WithSlowCommands {
     }
 
     @Test
+    void when_waiting_writes_lose_their_clients_then_only_the_one_with_a_committed_part_continues() throws Exception {
+        items.insertOne(json("{_id: 0}"));
+        try (Connection holder = lockFirstDocument()) {
+            start("{update: 'items', updates: [{q: {}, u: {$inc: {n: 1}}, multi: true}]}");
+            Programs.await("a part has committed", () -> items.countDocuments(json("{n: 1}")) == 1);
+            start("{update: 'items', updates: [{q: {_id: 'first'}, u: {$inc: {n: 10}}, multi: true}]}");
+            awaitOperations(2, "{}");
+            disconnectAll();
+            awaitOperations(1, "{}");
+            holder.commit();
+        }
+        awaitOperations(0, "{}");
+        assertEquals(2, items.countDocuments(json("{n: 1}")));
+    }
+
+    @Test
     void when_unacknowledged_writes_precede_a_read_and_a_disconnect_then_only_the_read_ends() throws IOException {
         try (Socket client = Wire.connect(FAUXDB)) {
             for (int i = 0; i < 5; i++) {

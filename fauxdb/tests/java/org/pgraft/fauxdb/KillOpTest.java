@@ -121,13 +121,41 @@ final class KillOpTest extends WithSlowCommands {
     }
 
     @Test
+    void when_a_write_in_parts_is_killed_then_its_error_counts_the_changes_that_remain() throws Exception {
+        // The document with a string as its _id comes last.
+        items.insertMany(numbered(2, "n: 0"));
+        try (Connection holder = lockFirstDocument()) {
+            Socket waits = start("{update: 'items', updates: [{q: {}, u: {$inc: {n: 1}}, multi: true}]}");
+            Programs.await("a part has committed", () -> items.countDocuments(json("{n: 1}")) == 2);
+            assertKilled(waits, 2);
+            holder.commit();
+        }
+        // This makes the first statement long enough for a part.
+        POSTGRES.sql("CREATE FUNCTION " + table + "() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
+                + " PERFORM pg_sleep(0.06); RETURN NULL; END $$;"
+                + " CREATE TRIGGER slow AFTER UPDATE ON " + table + " EXECUTE FUNCTION " + table + "()");
+        Socket computes = start("{update: 'items', updates: [{q: {_id: 0}, u: {$inc: {n: 1}}},"
+                + " {q: {}, u: [{$set: {x: " + ENDLESS + "}}], multi: true}]}");
+        Programs.await("a part has committed", () -> items.countDocuments(json("{n: 2}")) == 1);
+        assertKilled(computes, 1);
+        assertEquals(documents("{_id: 0, n: 2}", "{_id: 1, n: 1}", "{_id: 'first'}"), all(items.find()));
+    }
+
+    private void assertKilled(Socket client, int changed) throws IOException {
+        kill("{}");
+        BsonDocument reply = Wire.reply(client);
+        assertEquals(INTERRUPTED, reply.getInt32("code").getValue());
+        assertTrue(reply.getString("errmsg").getValue().contains("at least " + changed + " documents"), reply::toJson);
+    }
+
+    @Test
     void when_a_write_is_killed_during_its_commit_then_it_succeeds() throws IOException {
         closeGateForCommits();
         run("{insert: 'items', documents: [{}], startTransaction: true, " + transaction + "}");
         List<Socket> clients = List.of(
                 start("{commitTransaction: 1, " + transaction + "}"),
                 start("{insert: 'items', documents: [{}]}"),
-                start("{update: 'items', updates: [{q: {_id: 1}, u: {$set: {a: 1}}, multi: true, upsert: true}]}"));
+                start("{update: 'items', updates: [{q: {_id: 1}, u: {a: 1}, upsert: true}], maxTimeMS: 900000}"));
         awaitAtGate(3);
 
         awaitOperations(3, "{}").forEach(write -> kill(admin, write));

@@ -5,7 +5,6 @@ import java.io.IOException;
 import java.net.Socket;
 import java.sql.Connection;
 import java.sql.SQLException;
-import java.sql.Statement;
 import java.util.ArrayList;
 import java.util.List;
 import org.bson.BsonDocument;
@@ -88,12 +87,12 @@ abstract class WithSlowCommands extends WithUsers {
 
     /** Locks a table in the open transaction of the result. */
     static Connection lock(String name) throws SQLException {
-        Connection connection = POSTGRES.connect();
-        connection.setAutoCommit(false);
-        try (Statement statement = connection.createStatement()) {
-            statement.execute("LOCK " + name);
-        }
-        return connection;
+        return POSTGRES.begin("LOCK " + name);
+    }
+
+    /** The same for the document that each test has. */
+    Connection lockFirstDocument() throws SQLException {
+        return POSTGRES.begin("SELECT FROM " + table + " WHERE doc ->> '_id' = 'first' FOR UPDATE");
     }
 
     Socket start(String command) throws IOException {

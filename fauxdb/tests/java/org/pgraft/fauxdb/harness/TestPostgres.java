@@ -212,6 +212,16 @@ public final class TestPostgres implements AutoCloseable {
         return DriverManager.getConnection(url(), "postgres", "");
     }
 
+    /** Runs SQL as the superuser in a transaction that stays open, and so keeps its locks. */
+    public Connection begin(String sql) throws SQLException {
+        Connection connection = connect();
+        connection.setAutoCommit(false);
+        try (Statement statement = connection.createStatement()) {
+            statement.execute(sql);
+        }
+        return connection;
+    }
+
     /** Runs SQL as the superuser, and returns the first column of its result. */
     public List<String> sql(String sql) {
         try (Connection connection = connect();
