@@ -40,6 +40,8 @@ public final class Catalog {
     /** Replaced as a whole, so that a lookup that began before a change cannot store its result. */
     private volatile Map<Key, Cached> cache = new ConcurrentHashMap<>();
 
+    private final RecentQueries recent = new RecentQueries(CACHE_TIME);
+
     public void forget() {
         cache = new ConcurrentHashMap<>();
     }
@@ -47,7 +49,7 @@ public final class Catalog {
     /** The collection; null if it does not exist. Fails for a view. */
     public Collection find(Work work, Namespace namespace) {
         Definition definition = definition(work, namespace);
-        return definition == null ? null : new Collection(work, definition.requireCollection());
+        return definition == null ? null : new Collection(work, definition.requireCollection(), recent);
     }
 
     /** The definition of a collection or a view; null if it does not exist. */
@@ -80,7 +82,7 @@ public final class Catalog {
         Collection collection = find(work, namespace);
         return collection != null
                 ? collection
-                : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()));
+                : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()), recent);
     }
 
     /** Reads a definition without the cache; null if the collection does not exist. Fails if it is not trusted. */

@@ -48,17 +48,16 @@ public final class Collection {
     /** The write for a change of a row. It finds no row if that has changed since it was read. */
     record Rewrite(Row row, Change change, Prepared document, Sql statement) {}
 
-    /** A result of up to this many rows needs no cursor in PostgreSQL. */
-    private static final int SMALL_RESULT = 101;
-
     private final Work work;
     private final Definition definition;
+    private final RecentQueries recent;
     private final String table;
     private Filter validator;
 
-    Collection(Work work, Definition definition) {
+    Collection(Work work, Definition definition, RecentQueries recent) {
         this.work = work;
         this.definition = definition;
+        this.recent = recent;
         table = definition.namespace().sql();
     }
 
@@ -98,25 +97,23 @@ public final class Collection {
         if (known != null) {
             return known.stream();
         }
-        QuerySql select = QuerySql.of(definition, query);
-        if (!select.isExact()) {
-            List<Row> page = firstPage(select, query);
+        FirstRows first = new FirstRows(definition, query, selection);
+        List<Row> rows = first.read(work, recent, Collection::row);
+        if (!first.wereExact()) {
+            List<Row> page = firstPage(rows, query);
             return page != null
                     ? page.stream()
                     : matching(
-                            stream(select.rows(Columns.of(Selection.ALL, false), 0, Query.NO_LIMIT), query.filter()),
+                            stream(
+                                    first.select().rows(Columns.of(Selection.ALL, false), 0, Query.NO_LIMIT),
+                                    query.filter()),
                             query);
         }
-        List<Row> first = query(
-                select.rows(
-                        Columns.of(selection, query.limit() == 1),
-                        query.skip(),
-                        Math.min(query.limit(), SMALL_RESULT + 1)),
-                Collection::row);
         // Otherwise start again, so that all rows are from one snapshot.
-        return first.size() <= SMALL_RESULT && areComplete(first)
-                ? first.stream()
-                : stream(select.rows(Columns.of(selection, false), query.skip(), query.limit()), query.filter());
+        return rows.size() <= FirstRows.SMALL_RESULT && areComplete(rows)
+                ? rows.stream()
+                : stream(
+                        first.select().rows(Columns.of(selection, false), query.skip(), query.limit()), query.filter());
     }
 
     private static boolean areComplete(List<Row> rows) {
@@ -129,16 +126,9 @@ public final class Collection {
                 .limit(query.limit());
     }
 
-    /** How many rows to try for a query that is not exact. Usually, most of them match. */
-    private static long firstRows(Query query) {
-        long wanted = Math.min(query.skip(), SMALL_RESULT) + Math.min(query.limit(), SMALL_RESULT);
-        return Math.min(2 * wanted + 10, SMALL_RESULT + 1);
-    }
-
     /** The result of a query that is not exact, if its first rows are enough; otherwise null. */
-    private List<Row> firstPage(QuerySql select, Query query) {
-        List<Row> first = query(select.rows(Columns.of(Selection.ALL, false), 0, firstRows(query)), Collection::row);
-        boolean all = first.size() < firstRows(query);
+    private static List<Row> firstPage(List<Row> first, Query query) {
+        boolean all = first.size() < FirstRows.candidates(query);
         if (!areComplete(first) || (!all && query.limit() > first.size())) {
             return null;
         }
@@ -230,13 +220,16 @@ public final class Collection {
 
     /** The SQL of a query, PostgreSQL's plan for it, and whether FauxDB must test the rows again. */
     public Document explain(Query query, Selection selection, boolean analyze) {
-        QuerySql select = QuerySql.of(definition, query);
+        FirstRows first = new FirstRows(definition, query, selection);
+        QuerySql select = first.select();
         Sql sql = select.isExact()
                 ? select.rows(Columns.of(selection, true), query.skip(), query.limit())
                 : select.rows(
                         Columns.WHOLE,
                         0,
-                        analyze && firstPage(select, query) != null ? firstRows(query) : Query.NO_LIMIT);
+                        analyze && firstPage(first.read(work, recent, Collection::row), query) != null
+                                ? FirstRows.candidates(query)
+                                : Query.NO_LIMIT);
         Plan plan = Plan.of(work, guard(sql), analyze);
         Document result = new Document("stage", "COLLSCAN");
         result.putIfNotNull("docsExamined", analyze ? plan.examined() : null);
@@ -299,7 +292,7 @@ public final class Collection {
     /** Fails if the collection cannot store the document. This needs no connection, and ignores the validator. */
     public static void checkStorable(Definition definition, byte[] bson) {
         Document document = Bson.decode(bson);
-        new Collection(null, definition).prepare(document, bson);
+        new Collection(null, definition, null).prepare(document, bson);
         GeoIndex.all(definition).forEach(geo -> geo.checkPoints(document));
         definition.indexes().forEach(index -> index.checkEntry(document));
     }

@@ -281,21 +281,19 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         return new Condition(between(new FieldSql(range.path()), keys.low(), keys.high()), true);
     }
 
-    /** If the field of an element is an array, two of its values can each satisfy one bound. It has the key + then. */
+    /**
+     * If the field of an element is an array, two of its values can each satisfy one bound. It has the key + then. The
+     * caller tests each document anyway, which is cheaper than a test of its elements here.
+     */
     private Sql between(Filter.Between range) {
         FieldSql field = new FieldSql(range.path());
         String low = KeyRange.of(range.low()).low();
         String high = KeyRange.of(range.high()).high();
-        if (!range.inField()) {
-            return between(field, low, high);
-        }
         return byShape(
                 field,
-                () -> Sql.of("false"),
+                () -> range.inField() ? Sql.of("false") : plainBetween(field, low, high),
                 () -> withLexemes(
-                        field,
-                        Sql.concat("(", anyBetween(field, low, high), " OR '+' = ANY (", field.keys(), "))"),
-                        () -> KeyPrefixes.between(low, high) + "|'+'"));
+                        field, Sql.TRUE, () -> KeyPrefixes.between(low, high) + (range.inField() ? "|'+'" : "")));
     }
 
     private Sql between(FieldSql field, String low, String high) {
@@ -305,7 +303,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 () -> withLexemes(field, anyBetween(field, low, high), () -> KeyPrefixes.between(low, high)));
     }
 
-    private Sql anyBetween(FieldSql field, String low, String high) {
+    Sql anyBetween(FieldSql field, String low, String high) {
         return Sql.concat("fauxdb.any_between(", field.keys(), ", ", key(field, low), ", ", key(field, high), ")");
     }
 

@@ -1,97 +1,127 @@
 package org.pgraft.fauxdb.storage;
 
-import de.bwaldvogel.mongo.bson.ObjectId;
 import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.pgraft.fauxdb.bson.Json;
 import org.pgraft.fauxdb.query.Filter;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Sort;
 
 /**
- * The first page of the documents that have an element in an array, such as the newest ones with a tag.
+ * The order of the documents that have an array in a field, and the {@link Probe} for their first page, such as the
+ * newest ones with a tag.
  *
- * <p>GIN returns them in no order, which is slow for a frequent element. But a B-tree has them in order, among other
- * documents. So a query first looks at some of its rows, and uses GIN only if these do not fill the page. If the array
- * is a field of the B-tree, all documents with an array have one key there, and the others need not be read.
+ * <p>GIN returns them in no order. But a B-tree has them in order, among other documents. If the array is a field of
+ * the B-tree, all documents with an array have one key there, and the others need not be read. Without a sort, the
+ * primary key can serve, too.
  *
- * @param array the field with the array
- * @param inTree whether it is a field of the B-tree
- * @param bounds the conditions on the other fields of the B-tree
- * @param test a cheap condition that is true if the array has the element
+ * @param order null if no index other than the primary key has a useful order
+ * @param plain the fields that are known to be no arrays
  */
-record OrderedElements(Path array, boolean inTree, Filter bounds, Sql test) {
+record OrderedElements(
+        Definition collection, Query query, Restrictions filter, IndexOrder order, Path array, List<Path> plain) {
     private static final int ROWS_PER_RESULT = 10;
     private static final int MIN_ROWS = 80;
 
-    /**
-     * Null unless the query names one element, and a B-tree has its order.
-     *
-     * @param order null if the primary key has the order
-     * @param plain the fields that are known to be no arrays
-     */
-    static OrderedElements of(IndexOrder order, Restrictions filter, Query query, Path array, List<Path> plain) {
-        List<Path> leading = order == null ? List.of() : order.leading();
-        List<Path> others = Stream.concat(query.sort().keys().stream().map(Sort.Key::path), leading.stream())
-                .filter(path -> !path.equals(array))
-                .toList();
-        boolean ordered = order == null
-                ? others.equals(List.of(Path.ID))
-                : order.complete()
-                        && order.index().isComplete()
-                        && leading.stream().allMatch(filter::isFixed);
-        if (!ordered
-                || !filter.isFixed(array)
-                || array.steps().size() > 1
-                || query.sort().keys().stream().anyMatch(key -> key.path().equals(array))
-                || !others.stream().allMatch(path -> path.equals(Path.ID) || plain.contains(path))) {
+    /** A search for a range in GIN costs more than one for a value, so more rows are worth trying. */
+    private static final int MIN_ROWS_FOR_RANGE = 200;
+
+    private static final int SAMPLE = 10;
+
+    private List<Path> sortedBy() {
+        return query.sort().keys().stream().map(Sort.Key::path).toList();
+    }
+
+    /** Whether the array is among the first fields of the index. */
+    private boolean isInTree() {
+        return order != null
+                && (order.leading().contains(array)
+                        || (sortedBy().isEmpty()
+                                && order.ties().get(0).path().equals(array)));
+    }
+
+    /** Whether one range of a B-tree has the documents in the order of the query. */
+    private boolean treeHasOrder() {
+        List<Path> sort = sortedBy();
+        if (order == null) {
+            return sort.equals(List.of(Path.ID));
+        }
+        boolean fieldsFit = Stream.concat(
+                        sort.stream(), order.leading().stream().filter(path -> !path.equals(array)))
+                .allMatch(path -> path.equals(Path.ID) || plain.contains(path));
+        // These B-trees would leave large groups of ties: a unique one does not end with _id.
+        boolean hasTies = (isInTree() && order.index().isUnique())
+                || order.index().keys().stream()
+                        .anyMatch(key ->
+                                filter.isFixed(key.path()) && !order.leading().contains(key.path()));
+        return fieldsFit
+                && order.complete()
+                && order.index().isComplete()
+                && order.leading().stream().allMatch(filter::isFixed)
+                // Below an array, a field has the key of a missing one.
+                && !(isInTree() && array.steps().size() > 1)
+                && !(sort.isEmpty() && hasTies);
+    }
+
+    /** @param usual the order that the other branches have. Only a merge for a sort needs the same */
+    Ordering ordering(Ordering usual) {
+        if (!sortedBy().isEmpty()) {
+            return usual;
+        }
+        return treeHasOrder()
+                ? new Ordering(usual.columns().stream()
+                        .filter(column -> !(isInTree() && column.key().path().equals(array)))
+                        .toList())
+                : Ordering.byId(FieldSql.LAST_COLUMN);
+    }
+
+    /** Null unless a B-tree has the order, and the condition on the array has an {@link ElementCheck}. */
+    Probe probe(Ordering ordering, Sql condition, long count) {
+        boolean inOrder = treeHasOrder();
+        Sql test = ElementCheck.of(query.filter(), array, plain);
+        if (test == null || (!inOrder && !sortedBy().isEmpty())) {
             return null;
         }
-        Filter bounds = new Filter.And(query.filter().conjuncts().stream()
-                .filter(part -> part instanceof Filter.Leaf leaf && others.contains(leaf.path()))
-                .toList());
-        Sql test = test(
-                new FieldSql(array).value(),
-                filter.values().get(array).values().iterator().next());
-        return test == null ? null : new OrderedElements(array, leading.contains(array), bounds, test);
+        Ordering scanned = inOrder ? ordering : Probe.PRIMARY_KEY;
+        int least = filter.values().containsKey(array) ? MIN_ROWS : MIN_ROWS_FOR_RANGE;
+        Sql head = Sql.concat(
+                scanned.select(collection),
+                inOrder ? bounds() : Sql.TRUE,
+                " AND ",
+                inOrder && isInTree() ? new FieldSql(array).key() + " = 'G'" : isWorthReading(condition, count),
+                scanned.byNames() + " LIMIT " + Math.max(least, count * ROWS_PER_RESULT));
+        return new Probe(head, scanned, test, count);
     }
 
-    private static Sql test(String array, Object element) {
-        if (element instanceof String text) {
-            return Sql.of(array + " @> to_jsonb(?::text)", Json.escape(text));
-        } else if (element instanceof Integer || element instanceof Long) {
-            return Sql.of(array + " @> ?::text::jsonb", element.toString());
-        }
-        return element instanceof ObjectId id
-                ? Sql.of("strpos(lower((" + array + ")::text COLLATE \"C\"), ?) > 0", id.getHexData())
-                : null;
+    /** The conditions on the other fields at the start of the B-tree. */
+    private Sql bounds() {
+        Stream<Path> first = order == null
+                ? Stream.empty()
+                : Stream.concat(
+                        order.leading().stream(),
+                        order.ties().stream().limit(sortedBy().isEmpty() ? 1 : 0).map(Sort.Key::path));
+        Map<Path, FieldSql.Shape> fields = Stream.concat(sortedBy().stream(), first)
+                .filter(path -> path.equals(Path.ID) || plain.contains(path))
+                .distinct()
+                .collect(Collectors.toMap(path -> path, path -> FieldSql.Shape.PLAIN));
+        List<Filter> bounds = query.filter().conjuncts().stream()
+                .filter(part -> part instanceof Filter.Leaf leaf && fields.containsKey(leaf.path()))
+                .toList();
+        return new FilterSql(fields, collection)
+                .translate(new Filter.And(bounds))
+                .sql();
     }
 
     /**
-     * The branch of a query in which the field is an array.
-     *
-     * @param select the start of a statement, up to WHERE
-     * @param translator knows that the other fields are no arrays
+     * Whether GIN would return more than a page. For a wide range, this question would cost most of what the probe can
+     * save. There, it is enough that the field usually has arrays.
      */
-    Sql branch(Sql select, Sql condition, String orderBy, long count, FilterSql translator) {
-        // Without the key, the rows are only worth reading if GIN would return more than a page.
-        Sql arrays = Sql.concat(
-                translator.translate(bounds).sql(),
-                inTree
-                        ? " AND " + new FieldSql(array).key() + " = 'G'"
-                        : Sql.concat(" AND EXISTS (", select, condition, " OFFSET " + count + ")"));
-        Sql first = Sql.concat(select, arrays, orderBy + " LIMIT " + Math.max(MIN_ROWS, count * ROWS_PER_RESULT));
-        String full = "(SELECT count(*) = " + count + " FROM page)";
-        return Sql.concat(
-                Sql.concat(
-                        "(WITH page AS (SELECT * FROM (",
-                        first,
-                        ") head WHERE ",
-                        test,
-                        " AND ",
-                        condition,
-                        orderBy + " LIMIT " + count + ")"),
-                " SELECT * FROM page WHERE " + full,
-                Sql.concat(" UNION ALL (", select, condition, " AND NOT " + full + orderBy + " LIMIT " + count + "))"));
+    private Sql isWorthReading(Sql condition, long count) {
+        String table = collection.namespace().sql();
+        return filter.values().containsKey(array)
+                ? Sql.concat("EXISTS (SELECT FROM " + table + " WHERE ", condition, " OFFSET " + count + ")")
+                : Sql.of("EXISTS (SELECT FROM (SELECT doc FROM " + table + " ORDER BY key LIMIT " + SAMPLE
+                        + ") AS sample WHERE " + new FieldSql(array).isArray() + ")");
     }
 }

@@ -20,6 +20,11 @@ interface QuerySql {
     /** Reads the rows. The columns are expressions over key, version, doc and bson. */
     Sql rows(Sql columns, long skip, long limit);
 
+    /** The same from the statement of an attempt; null if the query has none. */
+    default Sql rows(Attempt attempt, Sql columns, long skip, long limit) {
+        return attempt == Attempt.COMPLETE ? rows(columns, skip, limit) : null;
+    }
+
     /** Counts the rows, after the skip and the limit of the query. */
     Sql count();
 }

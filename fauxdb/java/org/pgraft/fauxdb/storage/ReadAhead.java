@@ -54,7 +54,8 @@ record ReadAhead(Namespace namespace, Path field, Map<String, List<Row>> rows) {
         Query example = Query.of(FilterParser.in(field.path(), List.of(0)));
         return field.isId()
                 ? select
-                : select + " AND " + field.isPlain() + new Select(collection, example).plainOrder();
+                : select + " AND " + field.isPlain()
+                        + new Branches(collection, example).plainOrder().byExpressions();
     }
 
     /** The result of a query; null if it was not read. */

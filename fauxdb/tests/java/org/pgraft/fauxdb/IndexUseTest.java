@@ -112,6 +112,17 @@ class IndexUseTest extends WithServer {
         }
     }
 
+    @Test
+    void when_a_collection_has_row_security_then_a_sorted_page_reads_few_rows() {
+        items.insertMany(numbered(300, "n: 1"));
+        items.createIndex(json("{n: 1}"));
+        Cost.createMeter(POSTGRES, database);
+        POSTGRES.sql("ALTER TABLE %1$s ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;".formatted(table)
+                + " CREATE POLICY visible ON " + table + " USING (bson IS NOT NULL)");
+        Cost cost = Cost.of(CLIENT, database, json("{find: 'items', sort: {n: 1}, limit: 5}"));
+        assertTrue(cost.results() == 5 && cost.rows() < 50, cost::toString);
+    }
+
     /** Replaces 1..3 with 1, 2, 3. */
     private static String withNumbers(String command) {
         return NUMBERS.matcher(command)

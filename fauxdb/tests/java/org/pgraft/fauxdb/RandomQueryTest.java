@@ -11,6 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.IntStream;
+import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -67,6 +68,32 @@ final class RandomQueryTest extends WithServer {
             selective += !expected.isEmpty() && expected.size() < stored.size() ? 1 : 0;
         }
         assertTrue(selective > 100, "most filters should match some of the documents, but only " + selective + " did");
+    }
+
+    /** Without a sort, alternatives have their own branches, and a page can come from a look at the first rows. */
+    @Test
+    void when_random_filters_have_no_sort_then_each_match_comes_once_and_pages_fit() {
+        List<BsonDocument> stored =
+                IntStream.range(0, 120).mapToObj(examples::document).toList();
+        items.insertMany(stored);
+        documents("{a: 1}", "{b: -1, c: 1}", "{'a.b': 1}", "{'b.a': 1}").forEach(items::createIndex);
+        List<Document> documents = stored.stream().map(Examples::convert).toList();
+        BsonDocument none = new BsonDocument();
+        for (int i = 0; i < 120; i++) {
+            BsonDocument filter = i % 2 == 0
+                    ? examples.filter()
+                    : new BsonDocument("$or", new BsonArray(List.of(examples.filter(), examples.filter())));
+            String what = "seed " + seed + ", filter " + filter.toJson();
+            List<Object> whole = found(filter, none, 0, 0);
+            assertEquals(
+                    expected(
+                            documents, FilterParser.parse(convert(filter), Variables.at(Instant.EPOCH))::matches, none),
+                    whole.stream().sorted().toList(),
+                    what);
+            int skip = i % 3 / 2;
+            int limit = 1 + i % 3;
+            assertEquals(whole.stream().skip(skip).limit(limit).toList(), found(filter, none, skip, limit), what);
+        }
     }
 
     /** Beyond these documents and operators, the library differs from MongoDB; see ComparisonTest. */
