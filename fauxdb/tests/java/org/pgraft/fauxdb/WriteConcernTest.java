@@ -110,6 +110,14 @@ final class WriteConcernTest {
                 .toCollection());
         assertEquals(2, shop.getCollection("copy").countDocuments());
 
+        // This trigger ends the part after the first statement.
+        POSTGRES.sql("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(0.06);"
+                + " RETURN NULL; END $$; CREATE TRIGGER slow AFTER DELETE ON shop.copy EXECUTE FUNCTION slow()");
+        Document parts = shop.runCommand(Document.parse("{delete: 'copy', deletes: [{q: {}, limit: 0},"
+                + " {q: {}, limit: 0}], writeConcern: {w: 2, wtimeout: 300}}"));
+        assertEquals(2, parts.get("n"));
+        assertEquals(64, parts.getEmbedded(List.of("writeConcernError", "code"), Integer.class));
+
         Document limited =
                 Document.parse("{insert: 'items', documents: [{_id: 3}], writeConcern: {w: 2}, maxTimeMS: 1000}");
         assertEquals(50, shop.runCommand(limited).getEmbedded(List.of("writeConcernError", "code"), Integer.class));
