@@ -70,7 +70,8 @@ final class CurrentOp {
     /** The result is a single batch. */
     static Document aggregate(Call call) {
         if (!call.request().database().equals("admin") || call.fields().get("aggregate") instanceof String) {
-            throw Code.InvalidNamespace.error("$currentOp must be run against the 'admin' database with {aggregate: 1}");
+            throw Code.InvalidNamespace.error(
+                    "$currentOp must be run against the 'admin' database with {aggregate: 1}");
         }
         List<Object> stages = call.fields().list("pipeline");
         Fields options = Fields.of("$currentOp", Reshaping.stage(stages.remove(0)).getValue());
@@ -206,7 +207,8 @@ final class CurrentOp {
         }
         Document shown = new Document("$truncated", text);
         shown.putIfNotNull(
-                "comment", command.get("comment") instanceof String comment && comment.length() < room ? comment : null);
+                "comment",
+                command.get("comment") instanceof String comment && comment.length() < room ? comment : null);
         return shown;
     }
 }

@@ -44,6 +44,9 @@ final class Cursor {
 
     private MongoServerError failure;
 
+    /** That of the last {@link #spillForOthers}. Only a command for this cursor cancels it. */
+    private volatile Cancellation spilling = new Cancellation();
+
     Cursor(String namespace, String user, Work work, boolean inTransaction, Stream<byte[]> stream) {
         this.namespace = namespace;
         this.user = user;
@@ -59,11 +62,15 @@ final class Cursor {
         return work != null && transaction == null;
     }
 
-    /** Takes the lock, which another command can hold for long. Fails if this command is canceled meanwhile. */
+    /** Takes the lock for a getMore. If that is canceled meanwhile, it fails, and so does a spill that it waits for. */
     void acquire() {
+        Cancellation caller = Cancellation.current();
         try {
             while (!lock.tryLock(LOCK_STEP_MILLIS, TimeUnit.MILLISECONDS)) {
-                Cancellation.check();
+                if (caller.isCanceled()) {
+                    spilling.cancel(Code.CursorKilled.error("a getMore for this cursor was interrupted"));
+                    Cancellation.check();
+                }
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -128,7 +135,8 @@ final class Cursor {
     /** The same for another command. If that is canceled, it stops between two documents, and the cursor continues. */
     void spillForOthers() {
         Cancellation caller = Cancellation.current();
-        new Cancellation().run(() -> spill(caller));
+        spilling = new Cancellation();
+        spilling.run(() -> spill(caller));
         Cancellation.check();
     }
 

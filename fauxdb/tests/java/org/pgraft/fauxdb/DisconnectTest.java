@@ -50,6 +50,22 @@ final class DisconnectTest extends WithSlowCommands {
     }
 
     @Test
+    void when_a_client_disconnects_while_another_command_reads_its_cursor_then_that_one_continues() throws IOException {
+        items.insertMany(numbered(500, "a: 1"));
+        closeGate(500);
+        String getMore = getMore(run(SLOW_FIND), "");
+        // This moves the rest of the result to a file.
+        Socket drop = start("{drop: 'items'}");
+        awaitAtGate(1);
+        Socket client = start(getMore);
+        awaitOperations(1, "{op: 'getmore', currentQueue: null}");
+
+        client.close();
+
+        assertEquals(0, outcome(drop));
+    }
+
+    @Test
     void when_a_client_disconnects_during_a_read_in_a_transaction_then_the_transaction_aborts() throws IOException {
         closeGate(1);
         run("{insert: 'items', documents: [{_id: 2}], startTransaction: true, " + transaction + "}");
