@@ -155,7 +155,8 @@ final class KillOpTest extends WithSlowCommands {
         List<Socket> clients = List.of(
                 start("{commitTransaction: 1, " + transaction + "}"),
                 start("{insert: 'items', documents: [{}]}"),
-                start("{update: 'items', updates: [{q: {_id: 1}, u: {a: 1}, upsert: true}], maxTimeMS: 900000}"));
+                start("{update: 'items', updates: [{q: {_id: 1}, u: {a: 1}, upsert: true}], maxTimeMS: 900000,"
+                        + " lsid: {id: 'commits'}, txnNumber: NumberLong(1)}"));
         awaitAtGate(3);
 
         awaitOperations(3, "{}").forEach(write -> kill(admin, write));
@@ -185,11 +186,20 @@ final class KillOpTest extends WithSlowCommands {
     void when_a_getmore_is_killed_while_it_waits_for_documents_then_its_cursor_is_closed() throws IOException {
         run("{create: 'log', capped: true, size: 1000}");
         run("{insert: 'log', documents: [{}]}");
-        String getMore = getMore(run("{find: 'log', tailable: true, awaitData: true}"), ", maxTimeMS: 600000");
-        Socket client = start(getMore);
-        kill("{op: 'getmore', ns: /log$/}");
-        assertEquals(INTERRUPTED, outcome(client));
-        assertEquals(43, outcome(start(getMore)));
+        POSTGRES.sql("SELECT fauxdb.enable_change_streams()");
+        try {
+            for (String open : List.of(
+                    "{find: 'log', tailable: true, awaitData: true}",
+                    "{aggregate: 'log', pipeline: [{$changeStream: {}}], cursor: {}}")) {
+                String getMore = getMore(run(open), ", maxTimeMS: 600000");
+                Socket client = start(getMore);
+                kill("{op: 'getmore', ns: /log$/}");
+                assertEquals(INTERRUPTED, outcome(client), open);
+                assertEquals(43, outcome(start(getMore)), open);
+            }
+        } finally {
+            POSTGRES.sql("SELECT fauxdb.disable_change_streams()");
+        }
     }
 
     @Test
