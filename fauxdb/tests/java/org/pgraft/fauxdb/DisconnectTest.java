@@ -158,7 +158,7 @@ final class DisconnectTest extends WithSlowCommands {
 
     @Test
     void when_unacknowledged_writes_precede_a_read_and_a_disconnect_then_only_the_read_ends() throws IOException {
-        try (Socket client = Wire.connect(FAUXDB)) {
+        try (Socket client = Wire.connect(INSTANCE)) {
             for (int i = 0; i < 5; i++) {
                 byte[] insert = Wire.message(
                         database.getName(), json("{insert: 'items', documents: [{}], writeConcern: {w: 0}}"));

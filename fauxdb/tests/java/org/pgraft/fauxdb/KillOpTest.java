@@ -43,7 +43,7 @@ final class KillOpTest extends WithSlowCommands {
         BsonDocument insert = awaitOperations(1, "{op: 'insert'}").get(0);
         assertEquals(json("{name: 'execution'}"), insert.get("currentQueue"));
 
-        try (MongoClient client = FAUXDB.connect()) {
+        try (MongoClient client = INSTANCE.connect()) {
             MongoDatabase operator = client.getDatabase("admin");
             operator.runCommand(json("{buildInfo: 1}"));
             operator.runCommand(json("{serverStatus: 1}"));
@@ -210,7 +210,7 @@ final class KillOpTest extends WithSlowCommands {
         items.deleteOne(json("{_id: 600}"));
         closeGate(600);
         try (MongoCursor<BsonDocument> cursor =
-                items.find().sort(json("{_id: 1}")).batchSize(50).cursor()) {
+                itemsOnInstance.find().sort(json("{_id: 1}")).batchSize(50).cursor()) {
             Socket drop = start("{drop: 'items'}");
             awaitAtGate(1);
             kill("{'command.drop': 'items'}");
@@ -228,7 +228,7 @@ final class KillOpTest extends WithSlowCommands {
     void when_statements_are_canceled_as_they_end_then_the_next_ones_are_not() throws IOException {
         POSTGRES.sql("ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY;"
                 + " CREATE POLICY slow ON " + table + " USING (pg_sleep(0.003) IS NOT NULL)");
-        try (Socket client = Wire.connect(FAUXDB)) {
+        try (Socket client = Wire.connect(INSTANCE)) {
             for (int i = 0; i < 60; i++) {
                 for (String limit : List.of(", maxTimeMS: " + (1 + i % 6), "")) {
                     client.getOutputStream()
@@ -267,7 +267,7 @@ final class KillOpTest extends WithSlowCommands {
     @Test
     void when_a_command_runs_then_its_description_has_the_fields_of_mongodb() throws IOException, SQLException {
         try (Connection lock = lock(table)) {
-            CompletableFuture<?> delete = CompletableFuture.runAsync(() -> items.deleteMany(json("{a: 7}")));
+            CompletableFuture<?> delete = CompletableFuture.runAsync(() -> itemsOnInstance.deleteMany(json("{a: 7}")));
             start("{count: 'items', query: {a: '" + "x".repeat(5 << 20) + "'}, comment: 'large'}");
             start("{count: 'items', query: " + "{a: ".repeat(199) + "1" + "}".repeat(200));
             awaitOperations(3, "{}");

@@ -1,5 +1,7 @@
 package org.pgraft.fauxdb;
 
+import com.mongodb.client.MongoClient;
+import com.mongodb.client.MongoCollection;
 import com.mongodb.client.MongoDatabase;
 import java.io.IOException;
 import java.net.Socket;
@@ -20,6 +22,18 @@ abstract class WithSlowCommands extends WithUsers {
     /** The instance has so many connections to PostgreSQL, and so many threads that wait for one. */
     static final int CONNECTIONS = 8;
 
+    private static final int INSTANCE_METRICS = Programs.freePort();
+
+    /** The tests count its connections, so cursors and transactions of other classes must not hold any. */
+    static final TestFauxdb INSTANCE =
+            new TestFauxdb(POSTGRES, "max_postgres_connections=" + CONNECTIONS, "metrics_port=" + INSTANCE_METRICS);
+
+    private static final MongoClient INSTANCE_CLIENT = INSTANCE.connect();
+
+    static {
+        Runtime.getRuntime().addShutdownHook(new Thread(INSTANCE::close));
+    }
+
     /** An expression that computes for hours. */
     static final String ENDLESS = "{$reduce: {input: {$range: [0, 1000000]}, initialValue: 0,"
             + " in: {$reduce: {input: {$range: [0, 100000]}, initialValue: 0, in: 1}}}}";
@@ -33,7 +47,9 @@ abstract class WithSlowCommands extends WithUsers {
     /** The fields of a command in a transaction. */
     final String transaction = "lsid: {id: '" + database.getName() + "'}, txnNumber: NumberLong(1), autocommit: false";
 
-    final MongoDatabase admin = CLIENT.getDatabase("admin");
+    final MongoDatabase admin = INSTANCE_CLIENT.getDatabase("admin");
+    final MongoCollection<BsonDocument> itemsOnInstance =
+            INSTANCE_CLIENT.getDatabase(database.getName()).getCollection("items", BsonDocument.class);
 
     private final List<Socket> sockets = new ArrayList<>();
     private final String gate = database.getName() + ".gate";
@@ -82,7 +98,7 @@ abstract class WithSlowCommands extends WithUsers {
     }
 
     static void awaitMetric(String name, int value) {
-        Programs.await(name + " is " + value, () -> TestFauxdb.metric(METRICS_PORT, "fauxdb_" + name) == value);
+        Programs.await(name + " is " + value, () -> TestFauxdb.metric(INSTANCE_METRICS, "fauxdb_" + name) == value);
     }
 
     /** Locks a table in the open transaction of the result. */
@@ -96,7 +112,7 @@ abstract class WithSlowCommands extends WithUsers {
     }
 
     Socket start(String command) throws IOException {
-        Socket socket = Wire.connect(FAUXDB);
+        Socket socket = Wire.connect(INSTANCE);
         sockets.add(socket);
         socket.getOutputStream().write(Wire.message(database.getName(), json(command)));
         return socket;
