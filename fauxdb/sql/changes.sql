@@ -76,12 +76,26 @@ COMMENT ON FUNCTION fauxdb.origin() IS
 
 CREATE OR REPLACE FUNCTION fauxdb.may_watch(role oid, relation regclass) RETURNS boolean
 LANGUAGE sql STABLE
+-- A stream runs no code of an owner. But a grant alone must not let a stranger feed the streams of others.
 RETURN (SELECT has_table_privilege(role, c.oid, 'SELECT') AND has_schema_privilege(role, c.relnamespace, 'USAGE')
-               AND NOT c.relrowsecurity AND fauxdb.trusts(c.relowner, pg_get_userbyid(role))
-               AND fauxdb.trusts(n.nspowner, pg_get_userbyid(role))
-          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace WHERE c.oid = relation);
+               AND (NOT c.relrowsecurity OR r.rolbypassrls OR r.rolsuper
+                    OR pg_has_role(role, c.relowner, 'USAGE') AND NOT c.relforcerowsecurity)
+               AND (fauxdb.trusts(c.relowner, r.rolname) AND fauxdb.trusts(n.nspowner, r.rolname)
+                    OR pg_has_role(role, 'pg_read_all_data', 'USAGE'))
+          FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, pg_roles r
+         WHERE c.oid = relation AND r.oid = role);
 COMMENT ON FUNCTION fauxdb.may_watch(oid, regclass) IS
-    'whether a role may read all rows of a table, and trusts its owners; null if the table is gone';
+    'whether a role may read all rows of a table, and accepts its changes; null if the table is gone';
+
+CREATE OR REPLACE FUNCTION fauxdb.refuse_stream(source text) RETURNS void
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    RAISE 'the change stream would lack the changes of %', source USING ERRCODE = 'insufficient_privilege',
+        HINT = 'Ask the owner for SELECT on all rows, or watch only the other collections. For owners that the user'
+               ' does not trust, use a separate user with pg_read_all_data and BYPASSRLS that trusts no owner.';
+END
+$$;
+COMMENT ON FUNCTION fauxdb.refuse_stream(text) IS 'raise the error for a collection that fails fauxdb.may_watch()';
 
 CREATE OR REPLACE FUNCTION fauxdb.table_name(collection text) RETURNS text
 LANGUAGE sql STABLE
@@ -105,7 +119,8 @@ COMMENT ON FUNCTION fauxdb.collection_name(regclass, text) IS
 CREATE OR REPLACE VIEW fauxdb.collections AS
 SELECT c.oid::regclass AS relation, n.nspname::text AS database, c.relname::text AS table_name, c.relowner AS owner,
        EXISTS (SELECT FROM pg_trigger t
-                WHERE t.tgrelid = c.oid AND t.tgname = '$changes' AND t.tgenabled IN ('O', 'A')) AS recorded
+                WHERE t.tgrelid = c.oid AND t.tgname = '$changes' AND t.tgenabled IN ('O', 'A')
+                  AND t.tgfoid = to_regproc('fauxdb.record_change')) AS recorded
   FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
  WHERE c.relkind = 'r' AND c.relpersistence = 'p' AND c.relnatts > 0
    AND starts_with(obj_description(c.oid, 'pg_class'), 'fauxdb {');
@@ -402,6 +417,8 @@ DECLARE
     log fauxdb.change_log;
     checked pg_catalog.oid;
     allowed boolean;
+    refused pg_catalog.text;
+    wanted bigint := max_count;
     size bigint;
     bytes bigint := 0;
 BEGIN
@@ -411,23 +428,26 @@ BEGIN
     FOR change IN SELECT * FROM fauxdb.changes
                    WHERE position > after AND position <= head ORDER BY position LIMIT 10000 LOOP
         EXIT WHEN max_count = 0 OR bytes > 1024 * 1024;
-        progress.position := change.position;
-        CONTINUE WHEN (in_database IS NULL
-                       OR change.database = in_database AND coalesce(change.collection = in_collection, true)
-                       OR change.new_database = in_database AND coalesce(change.new_collection = in_collection, true))
-                      IS NOT TRUE;
-        IF change.readers IS NOT NULL THEN
-            allowed := reader = ANY (change.readers);
-            checked := NULL;
-        ELSIF change.relation IS DISTINCT FROM checked THEN
-            -- Two statements, so that the second sees the record of a drop if the first no longer sees the table.
-            allowed := fauxdb.may_watch(reader, change.relation);
-            allowed := coalesce((SELECT reader = ANY (d.readers) FROM fauxdb.changes d
-                                  WHERE d.relation = change.relation AND d.readers IS NOT NULL
-                                    AND coalesce(d.position > change.position, true) ORDER BY d.id LIMIT 1), allowed);
-            checked := change.relation;
-        END IF;
-        IF allowed THEN
+        IF in_database IS NULL
+           OR change.database = in_database AND coalesce(change.collection = in_collection, true)
+           OR change.new_database = in_database AND coalesce(change.new_collection = in_collection, true) THEN
+            IF change.readers IS NOT NULL THEN
+                allowed := reader = ANY (change.readers);
+                checked := NULL;
+            ELSIF change.relation IS DISTINCT FROM checked THEN
+                -- Two statements, so that the second sees the record of a drop if the first no longer sees the table.
+                allowed := fauxdb.may_watch(reader, change.relation);
+                allowed := coalesce((SELECT reader = ANY (d.readers) FROM fauxdb.changes d
+                                      WHERE d.relation = change.relation AND d.readers IS NOT NULL
+                                        AND coalesce(d.position > change.position, true) ORDER BY d.id LIMIT 1),
+                                    allowed);
+                checked := change.relation;
+            END IF;
+            IF allowed IS NOT TRUE THEN
+                -- The reader gets the earlier changes first.
+                refused := CASE WHEN max_count = wanted THEN concat_ws('.', change.database, change.collection) END;
+                EXIT;
+            END IF;
             max_count := max_count - 1;
             size := coalesce(octet_length(change.bson), octet_length(change.doc::text), 0)::bigint
                     + coalesce(octet_length(change.description), 0);
@@ -440,6 +460,7 @@ BEGIN
             bytes := bytes + size;
             RETURN NEXT change;
         END IF;
+        progress.position := change.position;
     END LOOP;
     IF progress.position < head THEN
         progress.operation := 'more';
@@ -461,11 +482,16 @@ BEGIN
                           UNION ALL SELECT FROM fauxdb.change_log WHERE horizon = after) THEN
         RAISE 'the resume token is not from the history of this server' USING ERRCODE = 'FX011',
             HINT = 'Start a new stream.';
+    ELSIF refused IS NOT NULL AND allowed IS NULL THEN
+        RAISE 'SQL has dropped %, so the privileges for its changes are unknown', refused USING ERRCODE = 'FX011',
+            HINT = 'Start a new stream. Drop collections with a driver.';
+    ELSIF refused IS NOT NULL THEN
+        PERFORM fauxdb.refuse_stream(refused);
     END IF;
 END
 $$;
 COMMENT ON FUNCTION fauxdb.read_changes(bigint, boolean, text, text, bigint) IS
-    'changes after a position that the caller may read;'
+    'changes after a position; an error if the caller may not read the next one;'
     ' a null name stands for all, and a null position for the last one.'
     ' The last row has the position reached, and the operation "more" or "end"';
 

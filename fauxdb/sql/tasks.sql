@@ -56,6 +56,7 @@ BEGIN
                   FROM pg_index, obj_description(indexrelid, 'pg_class') comment
                  WHERE indrelid = collection AND starts_with(comment, 'fauxdb {') LOOP
         CONTINUE WHEN part.seconds IS NULL OR part.keys !~ '^fauxdb\.keys?\(';
+        PERFORM fauxdb.require_writable(collection);
         -- The keys of dates start with K.
         EXECUTE format('DELETE FROM %1$s WHERE ctid = ANY (ARRAY(SELECT ctid FROM %1$s WHERE %2$s AND '
                        || CASE WHEN starts_with(part.keys, 'fauxdb.keys(')

@@ -1,8 +1,11 @@
 /*
  * Whose tables a user reads and writes. Setup runs this file after users.sql.
  *
- * A table can run code as the role that uses it: policies, triggers, constraints and casts. So FauxDB uses a table only
- * if the user trusts each role that can add such code, or that can replace the table.
+ * A statement runs only code of roles that its user trusts.
+ *
+ * The owners of a table always count, also if it has no code now. They can add an index while a reader holds its lock,
+ * and the planner evaluates the constant parts of its expression. Other roles can add only triggers and foreign keys,
+ * which wait for writers. So these count only for a write, and only if they exist.
  *
  * Membership in the owner's role is no sign of trust, because a role can be granted without the member's consent.
  */
@@ -56,46 +59,32 @@ BEGIN
 END
 $$;
 COMMENT ON FUNCTION fauxdb.trusts IS
-    'whether another role has the privileges of the role, of one that it trusts, of the administrator, or of fauxdb';
+    'whether another role has the privileges of the role, of one that it trusts, of the administrator, or of fauxdb;'
+    ' for the role null, true if all roles trust it';
+
+/* ---------- owners ---------- */
 
 CREATE OR REPLACE FUNCTION fauxdb.require_trust(collection regclass) RETURNS boolean
 LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     other pg_catalog.record;
 BEGIN
-    -- A write also changes the key tables of unique indexes, and the owner of the schema can replace these.
-    -- A foreign key can make a write fire the triggers of another table.
     FOR other IN
-        WITH tables AS (
-            SELECT c.oid, c.relacl FROM pg_class c WHERE c.oid = collection
-            UNION ALL
-            SELECT k.oid, k.relacl FROM pg_trigger t, pg_class c, pg_class k
-             WHERE t.tgrelid = collection AND starts_with(t.tgname, '$keys$') AND c.oid = collection
-               AND k.relname = t.tgname AND k.relnamespace = c.relnamespace)
-        SELECT role, reason
+        SELECT role, object
           FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace, LATERAL (
-               VALUES (c.relowner, 'owns the table'), (n.nspowner, 'owns the schema')
+               VALUES (c.relowner, 'the table'), (n.nspowner, 'the schema')
                UNION ALL
-               SELECT collowner, format('owns the collation %s', oid::regcollation) FROM pg_collation
-                WHERE collname > 'fauxdb$' AND collname < 'fauxdb%' AND collnamespace = n.oid
-               UNION ALL
-               SELECT grantee, format('has the privilege %s for %s', privilege_type, t.oid::regclass)
-                 FROM tables t, LATERAL (SELECT t.relacl UNION ALL SELECT attacl FROM pg_attribute
-                                          WHERE attrelid = t.oid) a(acl), aclexplode(acl)
-                WHERE privilege_type IN ('TRIGGER', 'REFERENCES') AND grantee <> c.relowner) r(role, reason)
+               SELECT collowner, format('the collation %s', oid::regcollation) FROM pg_collation
+                WHERE collname > 'fauxdb$' AND collname < 'fauxdb%' AND collnamespace = n.oid) r(role, object)
          WHERE c.oid = collection
     LOOP
         IF fauxdb.trusts(other.role) IS NOT TRUE THEN
-            RAISE 'collection % could run code of %, who %', collection,
-                    CASE other.role WHEN 0 THEN 'PUBLIC' ELSE format('role "%s"', pg_get_userbyid(other.role)) END,
-                    other.reason
-                USING ERRCODE = 'insufficient_privilege', HINT = concat_ws(' ',
-                    CASE WHEN other.reason LIKE 'has%' THEN 'Revoke the privileges TRIGGER and REFERENCES.'
-                         ELSE format('Ask an administrator to remove %s if you do not expect it.',
-                                     substring(other.reason FROM '^owns (.*)')) END,
-                    CASE WHEN other.role <> 0 THEN
-                        format('To let that role act as %I instead, run SELECT fauxdb.trust(%L, %L).',
-                               current_user, pg_get_userbyid(other.role), current_user) END);
+            -- Trust of this user would give that role the other collections of the user.
+            RAISE 'collection % could run code of role "%", who owns %',
+                    collection, pg_get_userbyid(other.role), other.object
+                USING ERRCODE = 'insufficient_privilege', HINT = format(
+                    'Use a separate user that has access only to the collections of that role, and that trusts it.'
+                    ' Ask an administrator to remove %s if you do not expect it.', other.object);
         END IF;
     END LOOP;
     IF NOT FOUND THEN
@@ -104,16 +93,217 @@ BEGIN
     RETURN true;
 END
 $$;
-COMMENT ON FUNCTION fauxdb.require_trust IS 'raise an error if a table could run code of a role that is not trusted';
+COMMENT ON FUNCTION fauxdb.require_trust IS 'raise an error unless the user trusts the owners of a table';
+
+/* ---------- triggers and foreign keys ---------- */
+
+CREATE OR REPLACE FUNCTION fauxdb.is_standard_trigger(t pg_trigger, p pg_proc) RETURNS boolean
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    options pg_catalog.jsonb;
+BEGIN
+    IF starts_with(t.tgname, '$capped_') THEN
+        -- Other limits, or swapped rows, would make an insert delete documents.
+        options := substr(obj_description(t.tgrelid, 'pg_class'), 8)::jsonb -> 'options';
+        IF (options -> 'capped' = 'true' AND coalesce(t.tgnewtable = 'added', true)
+            AND coalesce(t.tgoldtable = 'removed', true)
+            AND (t.tgname = '$capped_lock' OR string_to_array(encode(t.tgargs, 'escape'), E'\\000')
+                 = ARRAY[options ->> 'size', coalesce(nullif(options ->> 'max', '0'), '9223372036854775807'), ''])
+           ) IS NOT TRUE THEN
+            RETURN false;
+        END IF;
+    END IF;
+    -- The type is the sum of ROW 1, BEFORE 2, INSERT 4, DELETE 8, UPDATE 16 and TRUNCATE 32.
+    RETURN (regexp_replace(t.tgname, '^[$]keys[$][0-9a-f]{8}', '$keys'),
+            CASE WHEN p.pronamespace = 'fauxdb'::regnamespace THEN p.proname::text
+                 WHEN p.proname = left(t.tgname, 14) THEN 'its own' ELSE '' END,
+            t.tgtype, t.tgqual IS NOT NULL, t.tgattr::text <> '')
+        IN (('discard_bson', 'discard_bson', 19, true, true),
+            ('$changes', 'record_change', 29, false, false),
+            ('$truncate', 'record_change', 32, false, false),
+            ('$keys', 'require_multikey', 21, true, false),
+            ('$keys', 'its own', 29, false, false),
+            ('$keys$truncate', 'its own', 32, false, false),
+            ('$capped_lock', 'lock_capped', 30, false, false),
+            ('$capped_insert', 'enforce_cap', 4, false, false),
+            ('$capped_delete', 'enforce_cap', 8, false, false),
+            ('$capped_update', 'enforce_cap', 16, false, false),
+            ('$capped_truncate', 'enforce_cap', 32, false, false));
+END
+$$;
+COMMENT ON FUNCTION fauxdb.is_standard_trigger IS
+    'whether a trigger with its function has a form that FauxDB creates; this ignores the text of a condition';
+
+CREATE OR REPLACE FUNCTION fauxdb.has_pure_condition(t pg_trigger) RETURNS boolean
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    -- pg_depend omits all that is built in, such as query_to_xml(), so this reads the stored expression.
+    -- A type can have constraints, and unknown kinds of nodes could use one without a dependency.
+    RETURN t.tgqual::text !~ ('[{](?!(VAR|CONST|NULLTEST|BOOLEANTEST|RELABELTYPE|COERCEVIAIO|SUBSCRIPTINGREF|CASEWHEN'
+                              '|SQLVALUEFUNCTION|(FUNC|OP|DISTINCT|NULLIF|SCALARARRAYOP|BOOL|ARRAY|COLLATE|COALESCE'
+                              '|CASE|CASETEST)EXPR) )')
+       AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_trigger'::regclass AND objid = t.oid
+                                               AND refclassid = 'pg_type'::regclass)
+       AND NOT EXISTS (
+           SELECT FROM unnest(ARRAY(SELECT DISTINCT id[1]::oid
+                                      FROM regexp_matches(t.tgqual::text, 'funcid ([1-9][0-9]*)', 'g') id)) called
+            WHERE (SELECT provolatile = 'i' AND (pronamespace = 'pg_catalog'::regnamespace OR fauxdb.trusts(proowner))
+                          OR provolatile = 's' AND pronargs = 0 AND pronamespace = 'pg_catalog'::regnamespace
+                     FROM pg_proc WHERE oid = called) IS NOT TRUE);
+END
+$$;
+COMMENT ON FUNCTION fauxdb.has_pure_condition IS
+    'whether the WHEN clause of a trigger calls only trusted immutable functions, and those like now()';
+
+-- PostgreSQL does not record who has created a trigger, and the grant can be gone. So only its contents count.
+CREATE OR REPLACE FUNCTION fauxdb.require_trusted_trigger(t pg_trigger) RETURNS void
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    p pg_catalog.pg_proc;
+    reserved boolean := t.tgname ~ '^(discard_bson$|[$](changes$|truncate$|capped_|keys[$]))';
+    problem pg_catalog.text;
+BEGIN
+    SELECT * INTO p FROM pg_proc WHERE oid = t.tgfoid;
+    IF fauxdb.trusts(p.proowner) IS NOT TRUE THEN
+        problem := format('runs code of role "%s"', pg_get_userbyid(p.proowner));
+    ELSIF t.tgenabled <> 'O' THEN
+        -- Only the owner can choose another mode, and CREATE OR REPLACE TRIGGER resets it.
+        RETURN;
+    ELSIF reserved OR p.pronamespace = 'fauxdb'::regnamespace OR starts_with(p.proname, '$keys$') THEN
+        problem := CASE WHEN NOT fauxdb.is_standard_trigger(t, p) THEN 'is not as FauxDB creates it' END;
+    ELSIF t.tgnargs > 0 THEN
+        problem := 'has arguments that another role could have chosen';
+    END IF;
+    IF problem IS NULL AND t.tgqual IS NOT NULL THEN
+        problem := CASE WHEN NOT fauxdb.has_pure_condition(t) THEN 'could run code of another role in WHEN' END;
+    END IF;
+    IF problem IS NOT NULL THEN
+        RAISE 'trigger % on % %', quote_ident(t.tgname), t.tgrelid::regclass, problem
+            USING ERRCODE = 'insufficient_privilege', HINT = CASE
+                WHEN strpos(t.tgrelid::regclass::text, '"$keys$') > 0 OR reserved AND starts_with(p.proname, '$keys$')
+                THEN 'Drop the unique indexes of the collection, and create them again.'
+                WHEN reserved
+                THEN 'Copy the documents to a new collection, create its indexes, and rename it with dropTarget.'
+                ELSE format('Run DROP TRIGGER %I ON %s. If you wrote this trigger, create it again from your own'
+                            ' source, with a function that you own, and then use ENABLE ALWAYS TRIGGER.',
+                            t.tgname, t.tgrelid::regclass) END;
+    END IF;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.require_trusted_trigger IS
+    'raise an error if a trigger could run code of a role that the user does not trust';
+
+CREATE OR REPLACE FUNCTION fauxdb.require_trusted_triggers(target regclass) RETURNS void
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    changed pg_catalog.oid[] := ARRAY[target];
+    done int := 0;
+    c pg_catalog.pg_class;
+    t pg_catalog.pg_trigger;
+    other pg_catalog.record;
+BEGIN
+    -- A write also changes the children of a table, and the tables whose foreign keys have an action.
+    WHILE done < cardinality(changed) LOOP
+        done := done + 1;
+        SELECT * INTO c FROM pg_class WHERE oid = changed[done];
+        IF FOUND AND fauxdb.trusts(c.relowner) IS NOT TRUE THEN
+            RAISE 'a write could run code of role "%", who owns the table %',
+                    pg_get_userbyid(c.relowner), c.oid::regclass
+                USING ERRCODE = 'insufficient_privilege', HINT = 'Ask an administrator to remove that table.';
+        END IF;
+        FOR t IN SELECT * FROM pg_trigger WHERE tgrelid = c.oid AND tgenabled <> 'D' LOOP
+            IF NOT t.tgisinternal THEN
+                PERFORM fauxdb.require_trusted_trigger(t);
+                CONTINUE;
+            END IF;
+            SELECT conname, conrelid, relowner, confdeltype NOT IN ('a', 'r') OR confupdtype NOT IN ('a', 'r') AS acts
+              INTO other FROM pg_constraint k JOIN pg_class r ON r.oid = conrelid
+             WHERE k.oid = t.tgconstraint AND confrelid = c.oid;
+            -- Even without an action, PostgreSQL plans a query on that table in the session of the writer.
+            IF FOUND AND fauxdb.trusts(other.relowner) IS NOT TRUE THEN
+                RAISE 'a foreign key to % could run code of role "%"', c.oid::regclass, pg_get_userbyid(other.relowner)
+                    USING ERRCODE = 'insufficient_privilege', HINT = format(
+                        'Ask that role or an administrator to run ALTER TABLE %s DROP CONSTRAINT %I.',
+                        other.conrelid::regclass, other.conname);
+            ELSIF other.acts AND other.conrelid <> ALL (changed) THEN
+                changed := changed || other.conrelid;
+            END IF;
+        END LOOP;
+        IF c.relhassubclass THEN
+            changed := changed || ARRAY(SELECT inhrelid FROM pg_inherits
+                                         WHERE inhparent = c.oid AND inhrelid <> ALL (changed));
+        END IF;
+    END LOOP;
+    -- The check has no lock on these tables, and a new trigger on them does not repeat it.
+    FOR i IN 2 .. cardinality(changed) LOOP
+        SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role INTO other
+          FROM (SELECT relacl FROM pg_class WHERE oid = changed[i]
+                UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = changed[i]) a(acl), aclexplode(acl)
+         WHERE privilege_type IN ('TRIGGER', 'REFERENCES') AND fauxdb.trusts(grantee) IS NOT TRUE;
+        IF FOUND THEN
+            -- The lock in the hint waits for a trigger that is not committed yet.
+            RAISE 'a write to % also changes %, to which % can add code', target, changed[i]::regclass, other.role
+                USING ERRCODE = 'insufficient_privilege', HINT = format(
+                    'Run BEGIN; LOCK TABLE %1$s; REVOKE TRIGGER, REFERENCES ON %1$s FROM %2$s; COMMIT.',
+                    changed[i]::regclass, other.role);
+        END IF;
+    END LOOP;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.require_trusted_triggers IS
+    'raise an error if a write to a table could run a trigger or a foreign key of a role that is not trusted';
+
+CREATE OR REPLACE FUNCTION fauxdb.can_hide_triggers(target regclass) RETURNS boolean
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
+DECLARE
+    -- A visible row with a younger xmax can have a new version.
+    horizon int := age(pg_snapshot_xmin(pg_current_snapshot())::xid);
+BEGIN
+    -- A former grant counts, because REVOKE does not wait for CREATE TRIGGER. That of a column leaves only its xmin.
+    RETURN NOT EXISTS (
+        SELECT FROM pg_class c
+         WHERE oid = target AND age(xmax) > horizon AND (NOT relhastriggers OR relacl IS NULL AND (
+               SELECT bool_and(attacl IS NULL AND age(a.xmax) > horizon) AND count(DISTINCT a.xmin::text) = 1
+                 FROM pg_attribute a WHERE attrelid = c.oid)));
+END
+$$;
+COMMENT ON FUNCTION fauxdb.can_hide_triggers IS
+    'whether a role other than the owner can have added a trigger to a table after the snapshot';
+
+CREATE OR REPLACE FUNCTION fauxdb.require_writable(target regclass) RETURNS boolean
+LANGUAGE plpgsql SET search_path = pg_catalog, pg_temp AS $$
+BEGIN
+    -- The write takes this lock only later. It keeps new triggers away until the transaction ends.
+    EXECUTE format('LOCK TABLE ONLY %s IN ROW EXCLUSIVE MODE', target);
+    PERFORM fauxdb.require_trusted_triggers(target);
+    -- A trigger also fires if the snapshot does not show it. TriggerChecks.java lists the tables that it has compared.
+    IF current_setting('transaction_isolation') <> 'read committed'
+       AND target::oid::text <> ALL (string_to_array(coalesce(current_setting('fauxdb.compared', true), ''), ' '))
+       AND fauxdb.can_hide_triggers(target) THEN
+        RAISE 'table % can have changed since the start of the transaction', target
+            USING ERRCODE = 'serialization_failure', HINT =
+                'Retry the transaction. If the error persists, drop the unique indexes and create them again.';
+    END IF;
+    RETURN true;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.require_writable IS
+    'lock a table for a write, and raise an error unless the user trusts its triggers';
+
+/* ---------- checks in statements ---------- */
 
 DO $$
 BEGIN
     IF to_regtype('fauxdb.trusted_table') IS NULL THEN
         CREATE DOMAIN fauxdb.trusted_table AS regclass CHECK (fauxdb.require_trust(VALUE));
     END IF;
+    IF to_regtype('fauxdb.writable_table') IS NULL THEN
+        CREATE DOMAIN fauxdb.writable_table AS regclass CHECK (fauxdb.require_writable(VALUE));
+    END IF;
 END
 $$;
 COMMENT ON DOMAIN fauxdb.trusted_table IS 'a table that passes fauxdb.require_trust(); Namespace.java explains its use';
+COMMENT ON DOMAIN fauxdb.writable_table IS 'a table that passes fauxdb.require_writable()';
 
 CALL fauxdb.revoke_default_grants();
 COMMIT;

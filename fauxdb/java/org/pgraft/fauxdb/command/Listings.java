@@ -16,7 +16,10 @@ import org.pgraft.fauxdb.storage.Collection;
 import org.pgraft.fauxdb.storage.Index;
 import org.pgraft.fauxdb.storage.Namespace;
 
-/** The commands that list databases, collections and indexes. A user sees the collections with a grant. */
+/**
+ * The commands that list databases, collections and indexes. A list also has what the user cannot read, so that a dump
+ * fails instead of omitting it.
+ */
 final class Listings {
     private Listings() {}
 
@@ -27,7 +30,7 @@ final class Listings {
     static Document databases(Call call) {
         boolean nameOnly = call.fields().flag("nameOnly", false);
         Map<String, Long> sizes = new TreeMap<>();
-        for (Catalog.Table table : Catalog.list(call.work(), null)) {
+        for (Catalog.Table table : Catalog.authorized(call.work(), null)) {
             sizes.merge(
                     table.namespace().database(),
                     nameOnly
@@ -35,8 +38,8 @@ final class Listings {
                             : Arrays.stream(Catalog.sizes(call.work(), table)).sum(),
                     Long::sum);
         }
-        // A dump must fail on these, and not omit them.
-        Catalog.untrustedDatabases(call.work()).forEach(name -> sizes.putIfAbsent(name, 0L));
+        Catalog.databases(call.work(), !call.fields().flag("authorizedDatabases", false))
+                .forEach(name -> sizes.putIfAbsent(name, 0L));
         List<Document> databases = sizes.entrySet().stream()
                 .map(size -> nameOnly
                         ? new Document("name", size.getKey())
@@ -62,9 +65,14 @@ final class Listings {
     static Document collections(Call call) {
         Filter filter = filter(call);
         boolean nameOnly = call.fields().flag("nameOnly", false);
+        // As in MongoDB, authorizedCollections has no effect without nameOnly.
+        List<Catalog.Table> tables = nameOnly && call.fields().flag("authorizedCollections", false)
+                ? Catalog.authorized(
+                        call.work(), Namespace.checkDatabase(call.request().database()))
+                : tables(call);
         return call.cursor(
                 call.request().database() + ".$cmd.listCollections",
-                tables(call).stream()
+                tables.stream()
                         .map(Listings::describe)
                         .filter(filter::matches)
                         .map(entry -> nameOnly

@@ -77,6 +77,9 @@ final class Reads {
     static Document find(Call call) {
         Fields fields = call.fields();
         checkFindOptions(fields);
+        if ("mongodump".equals(call.client().application)) {
+            call.work().refuseRowSecurity();
+        }
         Variables variables = call.variables(fields);
         Query query = query(call, "filter", variables);
         Projection projection = projection(fields, query, variables);

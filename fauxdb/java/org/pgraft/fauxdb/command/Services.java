@@ -29,7 +29,7 @@ public record Services(
         Postgres postgres = new Postgres(settings);
         Monitor monitor = new Monitor(postgres);
         Cursors cursors = new Cursors(settings.maxPostgresConnections(), settings.maxUserConnections());
-        Catalog catalog = new Catalog();
+        Catalog catalog = new Catalog(postgres);
         return new Services(
                 settings,
                 postgres,

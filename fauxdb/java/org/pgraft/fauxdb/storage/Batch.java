@@ -110,7 +110,7 @@ public final class Batch {
 
     private Sql deleteWhere(List<Row> rows, Sql condition) {
         // IS TRUE hides the condition from other indexes, which would read all its matches for each batch.
-        return namespace.guard(Sql.concat(
+        return collection.guard(Sql.concat(
                 Sql.of("DELETE FROM " + namespace.sql() + " WHERE key = ANY (?::text[]) AND (", (Object) keys(rows)),
                 condition,
                 ") IS TRUE RETURNING key"));

@@ -22,9 +22,9 @@ public final class Catalog {
     static final String MARK = "fauxdb ";
 
     /** How long a change by SQL, or on another instance, can go unnoticed. */
-    private static final Duration CACHE_TIME = Duration.ofSeconds(2);
+    static final Duration CACHE_TIME = Duration.ofSeconds(2);
 
-    private static final int CACHE_SIZE = 10_000;
+    static final int CACHE_SIZE = 10_000;
     private static final String TABLES = " FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace"
             + " JOIN pg_description d ON d.objoid = c.oid AND d.classoid = 'pg_class'::regclass AND d.objsubid = 0"
             + " WHERE c.relkind = 'r' AND c.relpersistence <> 't' AND starts_with(d.description, '" + MARK + "{')";
@@ -33,7 +33,7 @@ public final class Catalog {
     public record Table(Namespace namespace, Document options, String owner, long oid) {}
 
     /** Users do not share definitions, because a trigger can make its own session read a forged catalog. */
-    private record Key(String user, Namespace namespace) {}
+    record Key(String user, Namespace namespace) {}
 
     private record Cached(Definition definition, long nanos) {}
 
@@ -41,15 +41,23 @@ public final class Catalog {
     private volatile Map<Key, Cached> cache = new ConcurrentHashMap<>();
 
     private final RecentQueries recent = new RecentQueries(CACHE_TIME);
+    private final Postgres postgres;
+    private volatile TriggerChecks triggers;
+
+    public Catalog(Postgres postgres) {
+        this.postgres = postgres;
+        triggers = new TriggerChecks(postgres);
+    }
 
     public void forget() {
         cache = new ConcurrentHashMap<>();
+        triggers = new TriggerChecks(postgres);
     }
 
     /** The collection; null if it does not exist. Fails for a view. */
     public Collection find(Work work, Namespace namespace) {
         Definition definition = definition(work, namespace);
-        return definition == null ? null : new Collection(work, definition.requireCollection(), recent);
+        return definition == null ? null : new Collection(work, definition.requireCollection(), recent, triggers);
     }
 
     /** The definition of a collection or a view; null if it does not exist. */
@@ -82,7 +90,7 @@ public final class Catalog {
         Collection collection = find(work, namespace);
         return collection != null
                 ? collection
-                : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()), recent);
+                : new Collection(work, work.changeSchema(() -> new Schema(work, namespace).ensure()), recent, triggers);
     }
 
     /** Reads a definition without the cache; null if the collection does not exist. Fails if it is not trusted. */
@@ -116,12 +124,23 @@ public final class Catalog {
         return Json.read(text.substring(MARK.length()));
     }
 
+    /** All collections of a database, by name. Fails unless the role may use its schema. */
+    public static List<Table> list(Work work, String database) {
+        if (work.exists(
+                "SELECT FROM pg_namespace WHERE nspname = ?::name AND NOT has_schema_privilege(oid, 'USAGE')",
+                database)) {
+            throw Code.Unauthorized.error("not authorized to list the collections of the database " + database
+                    + ". Ask its owner for the privilege USAGE on the schema, or name another database.");
+        }
+        return tables(work, Sql.of(" AND n.nspname = ?::name ORDER BY 2", database));
+    }
+
     /**
      * The collections for which the role has a privilege, by name.
      *
      * @param database null for all whose owners the role trusts
      */
-    public static List<Table> list(Work work, String database) {
+    public static List<Table> authorized(Work work, String database) {
         return tables(
                 work,
                 Sql.concat(
@@ -132,17 +151,23 @@ public final class Catalog {
     }
 
     /**
-     * The databases that the role can read without trusting their owners. A grant to PUBLIC does not count. This
+     * The databases for which the role has a grant. One to PUBLIC counts only if the role trusts the owner. This
      * neither locks tables nor parses comments, so an owner cannot make it wait or fail.
+     *
+     * @param withTrusted whether to add all databases of the members of the role, and of those it has chosen to trust
      */
-    public static List<String> untrustedDatabases(Work work) {
+    public static List<String> databases(Work work, boolean withTrusted) {
         return work
                 .query(
-                        Sql.of("SELECT DISTINCT n.nspname" + TABLES + " AND NOT fauxdb.trusts(n.nspowner)"
-                                + " AND (pg_has_role('pg_read_all_data', 'USAGE') OR EXISTS ("
-                                + "SELECT FROM aclexplode(coalesce(c.relacl, acldefault('r', c.relowner)))"
-                                + " WHERE privilege_type = 'SELECT' AND grantee <> 0"
-                                + " AND pg_has_role(grantee, 'USAGE')))"),
+                        Sql.of(
+                                "SELECT DISTINCT n.nspname" + TABLES
+                                        + " AND (pg_has_role('pg_read_all_data', 'USAGE') OR EXISTS (SELECT FROM"
+                                        + " (VALUES (coalesce(c.relacl, acldefault('r', c.relowner))),"
+                                        + " (coalesce(n.nspacl, acldefault('n', n.nspowner)))) a(acl), aclexplode(acl)"
+                                        + " WHERE grantee <> 0 AND pg_has_role(grantee, 'USAGE'))"
+                                        + " OR fauxdb.trusts(n.nspowner) AND (has_schema_privilege(n.oid, 'USAGE')"
+                                        + " OR ? AND fauxdb.trusts(n.nspowner, NULL) IS NOT TRUE))",
+                                withTrusted),
                         row -> row.getString(1))
                 .stream()
                 .filter(Catalog::isDatabase)

@@ -51,13 +51,15 @@ public final class Collection {
     private final Work work;
     private final Definition definition;
     private final RecentQueries recent;
+    private final TriggerChecks triggers;
     private final String table;
     private Filter validator;
 
-    Collection(Work work, Definition definition, RecentQueries recent) {
+    Collection(Work work, Definition definition, RecentQueries recent, TriggerChecks triggers) {
         this.work = work;
         this.definition = definition;
         this.recent = recent;
+        this.triggers = triggers;
         table = definition.namespace().sql();
     }
 
@@ -71,7 +73,10 @@ public final class Collection {
                 .get(0);
     }
 
-    private Sql guard(Sql statement) {
+    Sql guard(Sql statement) {
+        if (statement.isWrite()) {
+            triggers.beforeWrite(work, definition.namespace());
+        }
         return definition.namespace().guard(statement);
     }
 
@@ -292,7 +297,7 @@ public final class Collection {
     /** Fails if the collection cannot store the document. This needs no connection, and ignores the validator. */
     public static void checkStorable(Definition definition, byte[] bson) {
         Document document = Bson.decode(bson);
-        new Collection(null, definition, null).prepare(document, bson);
+        new Collection(null, definition, null, null).prepare(document, bson);
         GeoIndex.all(definition).forEach(geo -> geo.checkPoints(document));
         definition.indexes().forEach(index -> index.checkEntry(document));
     }
@@ -370,7 +375,7 @@ public final class Collection {
         return !rewrite.change.isModified() || write(rewrite.statement, rewrite.document);
     }
 
-    /** Computes and checks a change, without I/O. */
+    /** Computes and checks a change, without writing it. */
     Rewrite rewrite(Row row, UnaryOperator<Document> function) {
         Document before = row.document();
         Document after = function.apply(before);

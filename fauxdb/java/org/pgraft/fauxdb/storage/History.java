@@ -87,8 +87,8 @@ public final class History {
     }
 
     /**
-     * The next changes that the role may read, with about 1 MB at most. Fails if the history has a gap after the
-     * position.
+     * The next changes, with about 1 MB at most. Fails if the history has a gap after the position, or if the role
+     * may not read the first change.
      *
      * @param after null for the last position
      * @param mustExist whether the position is one that the history has assigned, and not any time
@@ -115,33 +115,27 @@ public final class History {
         return new Page(rows.subList(0, rows.size() - 1), last.position, last.operation.equals("more"));
     }
 
-    /** Fails unless the role may read all changes of a collection. Otherwise, its stream would be silent. */
-    public static void checkPrivileges(Work work, Namespace namespace) {
-        if (work.query(
-                        Sql.of("SELECT fauxdb.may_watch(fauxdb.caller(), to_regclass(?)) IS FALSE", namespace.sql()),
-                        row -> row.getBoolean(1))
-                .get(0)) {
-            throw Code.Unauthorized.error("a change stream on " + namespace
-                    + " needs the privilege SELECT, trust in its owners, and a table without row security");
-        }
-    }
-
     /**
-     * Fails if the trigger of a collection in the scope is missing or disabled, as after a restore from an older dump.
+     * Fails if a stream would lack changes: if the role may not watch a collection in the scope, or if its trigger is
+     * missing or disabled, as after a restore from an older dump.
      */
-    public static void checkRecorded(Work work, Scope scope) {
+    public static void checkComplete(Work work, Scope scope) {
+        // If change streams are not enabled at all, this fails with the better error.
+        read(work, scope, null, false, 0);
         String table = scope.collection == null ? null : new Namespace(scope.database, scope.collection).table();
+        // OFFSET keeps PostgreSQL from checking the privileges of other databases first.
+        Sql inScope = Sql.of(
+                " FROM (SELECT relation, recorded FROM fauxdb.collections WHERE coalesce(database = ?::text, true)"
+                        + " AND coalesce(table_name = ?::text, true) OFFSET 0) c WHERE ",
+                scope.database,
+                table);
+        work.execute(Sql.concat(
+                "SELECT fauxdb.refuse_stream(relation::text)",
+                inScope,
+                "NOT fauxdb.may_watch(fauxdb.caller(), relation)"));
         List<String> missing = work.query(
-                Sql.of(
-                        "SELECT relation::text FROM fauxdb.collections WHERE NOT recorded AND coalesce(database ="
-                                + " ?::text, true) AND coalesce(table_name = ?::text, true) AND"
-                                + " fauxdb.may_watch(fauxdb.caller(), relation) LIMIT 1",
-                        scope.database,
-                        table),
-                row -> row.getString(1));
+                Sql.concat("SELECT relation::text", inScope, "NOT recorded LIMIT 1"), row -> row.getString(1));
         if (!missing.isEmpty()) {
-            // If change streams are not enabled at all, this fails with the better error.
-            read(work, scope, null, false, 0);
             throw Code.ChangeStreamFatalError.error("the changes of " + missing.get(0) + " are not recorded."
                     + " A superuser can run SELECT fauxdb.enable_change_streams() again in PostgreSQL.");
         }

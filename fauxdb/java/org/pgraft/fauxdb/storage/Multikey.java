@@ -23,6 +23,7 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
     /**
      * The body of the trigger function. It runs as the owner of the collection, because writers have no privileges for
      * the key table. After ALTER TABLE OWNER, the new owner could change the type of doc, and so make it run a cast.
+     * A grant for all tables of the schema lets others add triggers to the key table, so each write checks these.
      */
     private static final String TRIGGER = """
         DECLARE
@@ -31,6 +32,7 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
             entry pg_catalog.record;
         BEGIN
             IF TG_OP = 'TRUNCATE' THEN
+                PERFORM fauxdb.require_writable(%7$s);
                 TRUNCATE %1$s;
                 RETURN NULL;
             ELSIF pg_typeof(NEW.doc) <> 'jsonb'::regtype THEN
@@ -46,7 +48,7 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
             END IF;
             IF before <> '{}' THEN
                 FOR entry IN SELECT %3$s FROM unnest(before) e EXCEPT SELECT %3$s FROM unnest(after) e LOOP
-                    DELETE FROM %1$s WHERE (%4$s) = (%5$s);
+                    WITH guard AS (SELECT %6$s) DELETE FROM %1$s WHERE (%4$s) = (%5$s);
                     IF NOT FOUND THEN
                         -- The key table is newer than the snapshot.
                         RAISE 'could not find the keys of a document' USING ERRCODE = 'serialization_failure',
@@ -58,7 +60,7 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
             -- With a fixed order, two writers do not deadlock.
             FOR entry IN SELECT DISTINCT ON (%4$s) * FROM (SELECT e, %3$s FROM unnest(after) e) a
                           WHERE (%4$s) NOT IN (SELECT %3$s FROM unnest(before) e) ORDER BY %4$s LOOP
-                INSERT INTO %1$s VALUES (%5$s) ON CONFLICT DO NOTHING;
+                WITH guard AS (SELECT %6$s) INSERT INTO %1$s VALUES (%5$s) ON CONFLICT DO NOTHING;
                 IF NOT FOUND THEN
                     RAISE 'duplicate key value violates unique constraint "%%"', TG_ARGV[0]
                         USING ERRCODE = 'unique_violation', CONSTRAINT = TG_ARGV[0], COLUMN = 'doc', DETAIL = entry.e;
@@ -164,15 +166,18 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         String entries = "LATERAL (SELECT fauxdb.entries(doc, " + paths + ", "
                 + index.specification().containsKey("sparse") + ") AS e WHERE " + index.where() + ") entries";
         String fields = names.stream().map(name -> "entry." + name).collect(Collectors.joining(", "));
+        String table = qualifiedName();
+        String body = TRIGGER.formatted(
+                table, entries, values, columns, fields, Namespace.checkTriggers(table), Sql.literal(table));
         Map<String, String> parts = Map.of(
-                "name", qualifiedName(),
-                "nameText", Sql.literal(qualifiedName()),
+                "name", table,
+                "nameText", Sql.literal(table),
                 "trigger", Sql.identifier(name()),
                 "truncate", truncateTrigger(),
                 "truncateText", Sql.literal(truncateTrigger()),
                 "keys", "SELECT DISTINCT " + values + " FROM " + entries,
                 "columns", columns,
-                "body", Sql.literal(TRIGGER.formatted(qualifiedName(), entries, values, columns, fields)),
+                "body", Sql.literal(body),
                 "index", Sql.literal(part),
                 "collation", index.collation().isSimple() ? "NULL" : index.createCollation(namespace));
         return Pattern.compile("<(\\w+)>")

@@ -64,19 +64,28 @@ public record Namespace(String database, String collection) {
     }
 
     /**
-     * Makes a statement on this table fail unless the user trusts its owners; see sql/trust.sql. An earlier check would
-     * not be enough: the name can meanwhile belong to another table, whose code already runs while PostgreSQL plans.
+     * Makes a statement on this table fail unless the user trusts its owners, and for a write also its triggers; see
+     * sql/trust.sql. An earlier check would not be enough: the name can meanwhile belong to another table, whose code
+     * already runs while PostgreSQL plans.
      *
      * <p>PostgreSQL checks the elements of an array constant when it parses a statement, after it has locked the table.
      * It parses again whenever the table has changed. Otherwise the check costs nothing, because nothing reads it.
      */
     Sql guard(Sql statement) {
         String table = sql();
-        String array = "{\"" + table.replace("\\", "\\\\").replace("\"", "\\\"") + "\"}";
+        String checks = check(table, "trusted_table") + (statement.isWrite() ? ", " + checkTriggers(table) : "");
         return new Sql(
-                "WITH guard AS (SELECT " + Sql.literal(array) + "::fauxdb.trusted_table[] FROM " + table + ") "
-                        + statement.text(),
-                statement.parameters());
+                "WITH guard AS (SELECT " + checks + " FROM " + table + ") " + statement.text(), statement.parameters());
+    }
+
+    /** The constant that checks the triggers of a table. */
+    static String checkTriggers(String table) {
+        return check(table, "writable_table");
+    }
+
+    private static String check(String table, String domain) {
+        String array = "{\"" + table.replace("\\", "\\\\").replace("\"", "\\\"") + "\"}";
+        return Sql.literal(array) + "::fauxdb." + domain + "[]";
     }
 
     @Override

@@ -73,26 +73,38 @@ public final class Schema {
         return HexFormat.of().toHexDigits(ThreadLocalRandom.current().nextInt());
     }
 
-    /** For a table that has just got this name. Its schema, or its default privileges, can involve another role. */
+    /** For a table that has just got this name. Its schema can belong to another role. */
     private void requireTrust() {
         work.execute(Sql.of("SELECT fauxdb.require_trust(?::regclass)", namespace.sql()));
+    }
+
+    /**
+     * A member of the role that owns the database creates the table as that role. Otherwise the role, its other members
+     * and those with its default privileges could not read the collection.
+     */
+    private void createTable(String columns) {
+        boolean asOwner = work.exists(
+                "SELECT set_config('role', pg_get_userbyid(nspowner), true) FROM pg_namespace WHERE nspname = ?::name"
+                        + " AND pg_get_userbyid(nspowner) <> current_user AND pg_has_role(nspowner, 'USAGE')"
+                        + " AND pg_has_role(nspowner, CASE WHEN current_setting('server_version_num')::int < 160000"
+                        + " THEN 'MEMBER' ELSE 'SET' END)",
+                namespace.database());
+        work.run("CREATE TABLE " + namespace.sql() + " (" + columns + ")" + (asOwner ? "; SET LOCAL ROLE NONE" : ""));
+        requireTrust();
     }
 
     public Definition create(Document options) {
         prepareName();
         if (options.containsKey("viewOn")) {
-            work.run("CREATE TABLE " + namespace.sql() + " ()");
-            requireTrust();
+            createTable("");
             setOptions(options);
             return new Definition(namespace, options, Map.of(), false);
         }
         // The key is a column, so that an update that changes no indexed field can stay in its page without a new index
         // entry.
-        work.run("CREATE TABLE " + namespace.sql()
-                + " (doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
+        createTable("doc jsonb NOT NULL, bson bytea, key text COLLATE \"C\" GENERATED ALWAYS AS (fauxdb.id(doc)) STORED"
                 + " CONSTRAINT " + Sql.identifier(Namespace.truncate(namespace.table(), 44) + "$_id_$" + suffix())
-                + " PRIMARY KEY)");
-        requireTrust();
+                + " PRIMARY KEY");
         work.run("CREATE TRIGGER discard_bson BEFORE UPDATE OF doc ON " + namespace.sql()
                 + " FOR EACH ROW WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION"
                 + " fauxdb.discard_bson()");

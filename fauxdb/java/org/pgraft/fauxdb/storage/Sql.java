@@ -40,6 +40,11 @@ public record Sql(String text, List<Object> parameters) {
         return parts.size() == 1 ? parts.get(0) : concat(separated);
     }
 
+    /** Whether the statement can fire triggers. It must not start with WITH. */
+    boolean isWrite() {
+        return text.startsWith("INSERT") || text.startsWith("UPDATE") || text.startsWith("DELETE");
+    }
+
     /** The result does not depend on {@code standard_conforming_strings}. */
     static String literal(String value) {
         return value.contains("\\") ? " E" + quote(value.replace("\\", "\\\\"), "'") : quote(value, "'");

@@ -8,9 +8,11 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -49,8 +51,10 @@ public final class Work implements AutoCloseable {
     private final CancelRequests cancelRequests;
     private final AtomicInteger owners = new AtomicInteger(1);
     private boolean inTransaction;
+    private boolean snapshot;
     private boolean privateSchema;
     private final Map<Namespace, Definition> definitions = new HashMap<>();
+    private final Set<Namespace> compared = new HashSet<>();
     private ReadAhead readAhead = ReadAhead.NONE;
     private boolean deferring;
     private Sql deferred;
@@ -214,8 +218,17 @@ public final class Work implements AutoCloseable {
     /** Starts a transaction with REPEATABLE READ. */
     public void beginSnapshot() {
         begin();
+        snapshot = true;
         privateSchema = true;
         execute(Sql.of("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ"));
+    }
+
+    /** Makes queries fail if row security could hide rows, as in pg_dump. Starts a transaction if necessary. */
+    public void refuseRowSecurity() {
+        if (!inTransaction) {
+            beginSnapshot();
+        }
+        run("SET LOCAL row_security = off");
     }
 
     private void setTransaction(boolean open) {
@@ -224,8 +237,10 @@ public final class Work implements AutoCloseable {
             return null;
         });
         inTransaction = open;
+        snapshot = false;
         privateSchema = false;
         definitions.clear();
+        compared.clear();
     }
 
     /** Runs a change of the schema in the open transaction, or else in its own. */
@@ -255,6 +270,16 @@ public final class Work implements AutoCloseable {
         return definitions;
     }
 
+    /** Whether the transaction has the isolation level REPEATABLE READ. */
+    boolean hasSnapshot() {
+        return snapshot;
+    }
+
+    /** The collections that {@link TriggerChecks} has locked and compared in this transaction. */
+    Set<Namespace> compared() {
+        return compared;
+    }
+
     /** Undoes the changes of the body if it fails, so that the transaction can continue. */
     public <T> T undoOnError(Supplier<T> body) {
         execute(Sql.of("SAVEPOINT statement"));
@@ -265,6 +290,7 @@ public final class Work implements AutoCloseable {
         } catch (RuntimeException e) {
             if (!(e instanceof SqlFailure failure && failure.lostConnection())) {
                 definitions.clear();
+                compared.clear();
                 execute(Sql.of("ROLLBACK TO statement; RELEASE statement"));
             }
             throw e;

@@ -160,9 +160,6 @@ public final class ChangeStream {
         CompletableFuture<Void> old = news;
         news = new CompletableFuture<>();
         old.complete(null);
-        if (scope.collection() != null) {
-            History.checkPrivileges(work, new Namespace(scope.database(), scope.collection()));
-        }
         Page page = History.read(
                 work,
                 scope,

@@ -133,7 +133,7 @@ public final class ChangeStreams {
             // This fails for a view.
             catalog.find(work, new Namespace(request.database(), request.collection()));
         }
-        History.checkRecorded(work, stream.scope);
+        History.checkComplete(work, stream.scope);
         long id = random.nextLong(1, Long.MAX_VALUE);
         makeRoom(stream.size);
         open.put(id, stream);

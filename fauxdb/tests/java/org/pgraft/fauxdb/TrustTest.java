@@ -89,14 +89,14 @@ class TrustTest extends WithUsers {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"SELECT ON EVIL.c", "pg_read_all_data", "EVIL"})
+    @ValueSource(strings = {"SELECT ON EVIL.c", "USAGE ON SCHEMA EVIL", "pg_read_all_data", "EVIL"})
     void when_the_user_has_a_grant_for_an_untrusted_database_then_it_is_listed_and_refused(String grant) {
         asAdministrator("GRANT " + grant + " TO VICTIM");
         assertTrue(all(victimClient.listDatabases()).stream().anyMatch(entry -> evil.equals(entry.get("name"))));
         assertRefused(bait::countDocuments);
         String message =
                 assertThrows(MongoException.class, bait::countDocuments).getMessage();
-        assertTrue(message.matches(".*remove the table.*fauxdb.trust.*"), message);
+        assertTrue(message.contains("Use a separate user") && !message.contains("fauxdb.trust"), message);
     }
 
     @Test
@@ -137,13 +137,6 @@ class TrustTest extends WithUsers {
         own.drop();
     }
 
-    @ParameterizedTest
-    @ValueSource(strings = {"ALL", "TRIGGER", "REFERENCES (key)"})
-    void when_another_role_can_add_a_trigger_then_the_owner_must_trust_it(String privilege) {
-        asVictim("GRANT " + privilege + " ON VICTIM.c TO EVIL");
-        awaitRefusal("Revoke the privileges TRIGGER and REFERENCES");
-    }
-
     private void awaitRefusal(String reason) {
         Programs.await("the collection is refused", () -> {
             try {
@@ -152,14 +145,6 @@ class TrustTest extends WithUsers {
                 return e.getMessage().contains(reason);
             }
         });
-    }
-
-    @Test
-    void when_another_role_can_add_a_trigger_to_a_key_table_then_the_owner_must_trust_it() {
-        secrets.insertOne(json("{_id: 2, a: [1]}"));
-        secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true).sparse(true));
-        asVictim("GRANT ALL ON ALL TABLES IN SCHEMA VICTIM TO EVIL; REVOKE ALL ON VICTIM.c FROM EVIL");
-        awaitRefusal("$keys$");
     }
 
     @Test

@@ -40,7 +40,7 @@ class TrustToolsTest extends WithUsers {
     private void assertDumpFails(String user, String owner) {
         String output =
                 assertThrows(AssertionError.class, () -> assertDumped(user)).getMessage();
-        assertTrue(output.contains("fauxdb.trust('" + owner + "', '" + user + "')"), output);
+        assertTrue(output.contains("could run code of role \"" + owner), output);
     }
 
     @AfterEach
@@ -74,6 +74,8 @@ class TrustToolsTest extends WithUsers {
 
         asEvil("GRANT SELECT ON admin.atlascli TO VICTIM");
         assertDumpFails(victim, evil);
+        asAdministrator("GRANT pg_read_all_data TO VICTIM_backup");
+        assertDumpFails(backup, evil);
         String output = run(victim, "mongosh", "--quiet", "--eval", "disableTelemetry()", "--eval", "show dbs");
         assertTrue(output.contains(victim + " "), output);
         assertEquals(List.of("false"), POSTGRES.sql("SELECT is_called::text FROM admin.calls"));

@@ -118,7 +118,7 @@ final class UsersTest extends WithServer {
                 MongoClient bob = connect("bob:secret@")) {
             items(alice).insertMany(documents("{_id: 1, shared: true}", "{_id: 2}"));
             assertEquals(13, code(() -> items(bob).find().first()));
-            assertEquals(List.of(), all(bob.getDatabase(database.getName()).listCollectionNames()));
+            assertEquals(13, code(() -> all(bob.getDatabase(database.getName()).listCollectionNames())));
 
             POSTGRES.sql("GRANT USAGE ON SCHEMA " + database.getName() + " TO bob; GRANT SELECT ON " + table
                     + " TO bob;" + " ALTER TABLE " + table + " ENABLE ROW LEVEL SECURITY; CREATE POLICY shared ON "
