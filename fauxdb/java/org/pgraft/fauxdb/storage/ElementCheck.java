@@ -53,8 +53,8 @@ final class ElementCheck {
                 .map(step -> "." + quote(Json.name(step)))
                 .collect(Collectors.joining("", "$", ""));
         // In an inner array, two values can each satisfy one bound.
-        return "exists(" + path + " ? (" + element + "))"
-                + (leaf instanceof Filter.Between range && range.inField() ? " || " + path + ".type() == \"array\"" : "");
+        boolean inner = leaf instanceof Filter.Between range && range.inField();
+        return "exists(" + path + " ? (" + element + "))" + (inner ? " || " + path + ".type() == \"array\"" : "");
     }
 
     private static String element(Filter.Leaf leaf) {

@@ -2,13 +2,12 @@ package org.pgraft.fauxdb.storage;
 
 import java.nio.charset.StandardCharsets;
 import java.util.Set;
-import java.util.regex.Pattern;
 import org.pgraft.fauxdb.bson.Code;
 
 /** The name of a collection. A database is a schema in PostgreSQL, and a collection is a table. */
 public record Namespace(String database, String collection) {
     private static final Set<String> RESERVED = Set.of("fauxdb", "pgraft", "information_schema");
-    private static final Pattern FORBIDDEN = Pattern.compile("[/\\\\. \"$\0]");
+    private static final String FORBIDDEN = "/\\. \"$\0";
     private static final int MAX_IDENTIFIER = 63;
     private static final int MAX_LENGTH = 255;
 
@@ -18,15 +17,13 @@ public record Namespace(String database, String collection) {
                 || collection.startsWith(".")
                 || collection.indexOf('$') >= 0
                 || collection.indexOf(0) >= 0
-                || bytes(database + "." + collection) > MAX_LENGTH) {
+                || bytes(database) + 1 + bytes(collection) > MAX_LENGTH) {
             throw Code.InvalidNamespace.error("Invalid namespace specified '" + database + "." + collection + "'");
         }
     }
 
     public static String checkDatabase(String name) {
-        if (name.isEmpty()
-                || bytes(name) > MAX_IDENTIFIER
-                || FORBIDDEN.matcher(name).find()) {
+        if (name.isEmpty() || bytes(name) > MAX_IDENTIFIER || hasForbidden(name)) {
             throw Code.InvalidNamespace.error("Invalid database name: '" + name + "'");
         }
         if (RESERVED.contains(name) || name.startsWith("pg_")) {
@@ -34,6 +31,16 @@ public record Namespace(String database, String collection) {
                     "database name '" + name + "' is reserved for a schema of PostgreSQL or FauxDB");
         }
         return name;
+    }
+
+    /** Each command checks its name several times, so this uses no pattern. */
+    private static boolean hasForbidden(String name) {
+        for (int i = 0; i < name.length(); i++) {
+            if (FORBIDDEN.indexOf(name.charAt(i)) >= 0) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private static int bytes(String name) {

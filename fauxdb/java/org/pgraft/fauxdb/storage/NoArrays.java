@@ -22,7 +22,7 @@ final class NoArrays {
      * A condition that is false if a document of the query has an array in the field; null if no B-tree can tell.
      *
      * <p>If the field is not the first one of the index, the test assumes that the earlier ones have no arrays. They
-     * need their own tests. Each test uses the index with the fewest earlier fields, so these assumptions have no cycle.
+     * need their own tests. Each test uses the index with the fewest earlier fields, so the assumptions have no cycle.
      *
      * @param tested all fields that get a test
      */

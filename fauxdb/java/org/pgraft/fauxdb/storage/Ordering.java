@@ -5,7 +5,7 @@ import java.util.function.IntFunction;
 import org.pgraft.fauxdb.query.Path;
 import org.pgraft.fauxdb.query.Sort;
 
-/** The order of a branch of a query. Its rows have the columns key, version, doc and bson, and then s0, s1 and so on. */
+/** The order of a branch. Its rows have the columns key, version, doc and bson, and then s0, s1 and so on. */
 record Ordering(List<Column> columns) {
     static final Sort.Key ID = new Sort.Key(Path.ID, false);
 

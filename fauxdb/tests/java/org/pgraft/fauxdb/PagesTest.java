@@ -24,9 +24,9 @@ class PagesTest extends WithServer {
     static void fill() {
         LIST.insertMany(IntStream.range(0, 300)
                 .map(i -> i * 7 % 300)
-                .mapToObj(id -> json("{_id: %d, k: %s, s: %d, t: 'a%d', tags: ['x', 't%d'], u: %d, l: [{q: %d}, {q: 0}]}"
-                        .formatted(
-                                id, id % 50 == 9 ? "[0, 1]" : id % 3, id % 4, id % 5, id % 30, id % 7, id * id % 41)))
+                .mapToObj(id -> json("""
+        {_id: %d, k: %s, s: %d, t: 'a%d', tags: ['x', 't%d'], u: %d, l: [{q: %d}, {q: 0}]}
+        """.formatted(id, id % 50 == 9 ? "[0, 1]" : id % 3, id % 4, id % 5, id % 30, id % 7, id * id % 41)))
                 .toList());
         documents("{k: 1, s: -1}", "{t: 1}", "{tags: 1, s: 1}", "{'l.q': 1}").forEach(LIST::createIndex);
     }
@@ -81,9 +81,9 @@ class PagesTest extends WithServer {
 
     @ParameterizedTest
     @CsvSource(delimiter = '|', quoteCharacter = '`', textBlock = """
-        {"$date": "2020-01-01T02:00:00+02:00"} | ISODate('2020-01-01T00:00:00Z') | ISODate('2020-01-01T00:00:00Z')
+        {"$date": "2020-01-01T02:00:00+02:00"} | ISODate('2020-01-01T00:00:00Z') |
         {"$date": {"$numberLong": "999999999999999"}} | {$gt: new Date(0)} | new Date(1)
-        {"$oid": "AA0000000000000000000000"} | ObjectId('aa0000000000000000000000') | ObjectId('aa0000000000000000000000')
+        {"$oid": "AA0000000000000000000000"} | ObjectId('aa0000000000000000000000') |
         {"$numberDouble": "Infinity"} | {$gt: 1e300} | 2e300
         -1.50 | {$lte: NumberDecimal('-15E-1')} | -2
         "a\\"\\\\" | 'a"\\\\' | 'a"\\\\'
@@ -92,7 +92,7 @@ class PagesTest extends WithServer {
     void when_sql_has_stored_an_element_in_an_unusual_form_then_the_first_page_has_it(
             String element, String condition, String usual) {
         items.createIndex(json("{a: 1}"));
-        items.insertMany(numbered(30, "a: [" + usual + "]"));
+        items.insertMany(numbered(30, "a: [" + (usual == null ? condition : usual) + "]"));
         POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": -1, \"a\": [" + element + "]}')");
         assertEquals(
                 -1, items.find(json("{a: " + condition + "}")).first().getInt32("_id").getValue());
