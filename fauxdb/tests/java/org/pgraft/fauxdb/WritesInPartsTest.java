@@ -177,12 +177,12 @@ class WritesInPartsTest extends WithServer {
         assertReply("{n: 250, nModified: 250}", update(INCREMENT_ALL, ""));
         try (ClientSession session = CLIENT.startSession()) {
             session.withTransaction(() -> items.updateMany(session, json("{}"), json("{$inc: {n: 1}}")));
-            for (int attempt = 0; attempt < 2; attempt++) {
-                database.runCommand(
-                        session, json("{update: 'items', updates: [" + INCREMENT_ALL + "], txnNumber: NumberLong(9)}"));
-            }
-            // The session returns to the pool of the driver, which must continue after this number.
-            IntStream.range(0, 9).forEach(i -> session.getServerSession().advanceTransactionNumber());
+            // The session is from the pool of the driver, so other tests have used some numbers.
+            long number = session.getServerSession().advanceTransactionNumber();
+            BsonDocument retryable = json(
+                    "{update: 'items', updates: [" + INCREMENT_ALL + "], txnNumber: NumberLong(" + number + ")}");
+            database.runCommand(session, retryable);
+            database.runCommand(session, retryable);
         }
         assertEquals(
                 List.of("t", "f", "f"),
