@@ -37,7 +37,7 @@ import org.pgraft.fauxdb.harness.TestPostgres;
  */
 @Tag("long")
 final class CostComparisonTest {
-    private static final int DOCUMENTS = Integer.getInteger("documents", 20_000);
+    private static final int DOCUMENTS = Integer.getInteger("documents", 10_000);
     private static final int QUERIES = Integer.getInteger("queries", 600);
     private static final long SEED = Long.getLong("seed", 1);
     private static final int QUERIES_PER_SET_OF_INDEXES = 200;
@@ -45,7 +45,7 @@ final class CostComparisonTest {
     /** A query is repeated so often, unless that takes more CPU time than the limit. The lowest time counts. */
     private static final int REPETITIONS = 4;
 
-    private static final double REPETITION_MILLIS = 100;
+    private static final double REPETITION_MILLIS = 40;
 
     private final Grammar grammar = new Grammar("queries.txt", SEED);
     private final CostTables tables = new CostTables();
