@@ -22,9 +22,9 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * @param shapes what is known about fields; the default is ANY
  * @param collection null for the condition of a partial index
  * @param showsValues whether the planner shall see the values. Each query is then planned again
- * @param negated whether the condition is below a negation, where it cannot use an index
+ * @param onlyTests whether the condition is in a place where it cannot use an index, such as below a negation
  */
-record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues, boolean negated) {
+record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues, boolean onlyTests) {
     record Condition(Sql sql, boolean exact) {}
 
     /** PostgreSQL computes a key for each condition and row. For more conditions, a test in memory is cheaper. */
@@ -33,6 +33,8 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
     private static final int MAX_TEXT = 200_000;
     private static final int MAX_SHORT_LIST = 50;
+    private static final int KEYS_PER_SEARCH = 500;
+    private static final int MAX_SEARCHES = 64;
     private static final int MAX_UNINDEXED = 4;
 
     /** A search that excludes the keys of all types except null. */
@@ -49,28 +51,33 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         this(shapes, collection, showsValues, false);
     }
 
-    /** Whether the filter needs a condition on an indexed field to be true. */
+    /** Whether the filter needs a condition on a field of an index to be true. */
     static boolean canUseIndex(Filter filter, Definition collection) {
         if (filter instanceof Filter.And and) {
             return and.parts().stream().anyMatch(part -> canUseIndex(part, collection));
         } else if (filter instanceof Filter.Or or) {
             return or.parts().stream().allMatch(part -> canUseIndex(part, collection));
+        } else if (filter instanceof Filter.Not not) {
+            return not.part() instanceof Filter.Exists
+                    ? canUseIndex(not.part(), collection)
+                    : Gaps.of(filter, collection).isPresent();
         }
         Path path = filter instanceof Filter.Leaf leaf
                 ? leaf.path()
                 : filter instanceof Filter.Beyond beyond ? beyond.path() : null;
-        return path != null && (path.equals(Path.ID) || collection.isIndexed(path));
+        return path != null
+                && (path.equals(Path.ID) || collection.isIndexed(path) || collection.isInPartialFilter(path));
     }
 
     Condition translate(Filter filter) {
         if (filter instanceof Filter.And and) {
             return and(and.parts());
         } else if (filter instanceof Filter.Or or) {
-            return isLong(or.parts()) && !usesIndex(or) ? UNKNOWN : combine(or.parts(), " OR ", this::alternative);
+            return or(or);
         } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
             return new Condition(missing(new FieldSql(exists.path())), true);
         } else if (filter instanceof Filter.Not not) {
-            Condition part = new FilterSql(shapes, collection, showsValues, true).translate(not.part());
+            Condition part = withoutIndexes().translate(not.part());
             return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
         } else if (filter instanceof Filter.In in) {
             return in(new FieldSql(in.path()), in.values());
@@ -102,12 +109,23 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 && low.path().equals(high.path())
                 && !needsLiterals(new FieldSql(low.path()))) {
             Function<Shape, Sql> both =
-                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues, negated).all(parts).sql;
+                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues, onlyTests).all(parts).sql;
             return new Condition(
                     byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)),
                     isOrdered(low.bound()) && isOrdered(high.bound()));
         }
         return all(parts);
+    }
+
+    private FilterSql withoutIndexes() {
+        return new FilterSql(shapes, collection, showsValues, true);
+    }
+
+    private Condition or(Filter.Or or) {
+        if (collection == null || usesIndex(or)) {
+            return combine(or.parts(), " OR ", this::alternative);
+        }
+        return isLong(or.parts()) ? UNKNOWN : combine(or.parts(), " OR ", withoutIndexes()::translate);
     }
 
     /** An OR uses indexes only if each of its parts does. */
@@ -143,17 +161,21 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     }
 
     private boolean usesIndex(Filter filter) {
-        return !negated && canUseIndex(filter, collection);
+        return !onlyTests && canUseIndex(filter, collection);
     }
 
-    /** Of many conditions, those for indexes and the first other ones narrow the search. */
+    /**
+     * Of many conditions, those for indexes and the first other ones narrow the search. Their nesting does not count,
+     * so any selection from the conjuncts of an exact filter is exact, too.
+     */
     private Condition all(List<Filter> filters) {
-        if (!isLong(filters)) {
+        List<Filter> conjuncts = new Filter.And(filters).conjuncts();
+        if (!isLong(conjuncts)) {
             return combine(filters, " AND ", this::translate);
         }
         List<Filter> chosen = Stream.concat(
-                        filters.stream().filter(this::usesIndex).limit(MAX_CONDITIONS),
-                        filters.stream().filter(part -> !usesIndex(part)).limit(MAX_UNINDEXED))
+                        conjuncts.stream().filter(this::usesIndex).limit(MAX_CONDITIONS),
+                        conjuncts.stream().filter(part -> !usesIndex(part)).limit(MAX_UNINDEXED))
                 .toList();
         return new Condition(combine(chosen, " AND ", this::translate).sql, false);
     }
@@ -196,34 +218,67 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
 
     private Condition in(FieldSql field, Set<Object> values) {
         List<String> keys = values.stream().map(Keys::of).toList();
-        Supplier<Sql> plain = () -> keys.size() == 1
-                ? Sql.concat(field.key(), " = ", key(field, keys.get(0)))
-                : member(field, keys, "jsonb_exists", field.key(), " = ANY ");
         // No key stands for a whole array, and jsonb does not keep the order of fields.
         boolean wholeArray = values.stream().anyMatch(value -> Values.rank(value) == Rank.ARRAY);
         boolean exact = !wholeArray && values.stream().noneMatch(value -> Values.rank(value) == Rank.DOCUMENT);
-        Supplier<Sql> array = () ->
-                member(field, wholeArray ? withFirstElements(values) : keys, "jsonb_exists_any", field.keys(), " && ");
-        return new Condition(byShape(field, plain, array), exact);
+        return new Condition(
+                byShape(
+                        field,
+                        () -> plainIn(field, keys),
+                        () -> arrayIn(field, wholeArray ? withFirstElements(values) : keys)),
+                exact);
     }
 
-    /**
-     * Indexes need the operator, but without one it compares a row with each key of the list. So a long list becomes
-     * the names of a jsonb object, in which the function does a binary search. PostgreSQL calls that first.
-     */
-    private Sql member(FieldSql field, List<String> keys, String function, String operand, String operator) {
-        boolean isShort = keys.size() <= MAX_SHORT_LIST || needsLiterals(field);
-        Sql list = (showsValues && isShort) || needsLiterals(field)
-                ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
-                : Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
-        Sql search = Sql.concat(operand, operator, "(", list, ")");
-        if (isShort) {
+    /** A B-tree needs ANY. If PostgreSQL takes another index, it tests the set first, because that is cheaper. */
+    private Sql plainIn(FieldSql field, List<String> keys) {
+        if (keys.size() == 1) {
+            return Sql.concat(field.key(), " = ", key(field, keys.get(0)));
+        }
+        Sql search = Sql.concat(field.key(), " = ANY (", list(field, keys), ")");
+        if (isShort(field, keys)) {
             return search;
         }
-        Sql test = Sql.concat(function, "((SELECT jsonb_object_agg(k, 0) FROM unnest(", list, ") k), ", operand, ")");
-        return !negated && (field.isId() || collection.isIndexed(field.path()))
-                ? Sql.concat("(", test, " AND ", search, ")")
-                : test;
+        Sql test = Sql.concat("jsonb_exists(", set(keys), ", ", field.key(), ")");
+        return isSearched(field) ? Sql.concat("(", test, " AND ", search, ")") : test;
+    }
+
+    /** For each row that it finds, GIN looks at all keys of its search. So a long list becomes several searches. */
+    private Sql arrayIn(FieldSql field, List<String> keys) {
+        if (isShort(field, keys)) {
+            return Sql.concat(field.keys(), " && ", list(field, keys));
+        } else if (!isSearched(field)) {
+            return Sql.concat("jsonb_exists_any(", set(keys), ", ", field.keys(), ")");
+        }
+        int step = Math.max(KEYS_PER_SEARCH, keys.size() / MAX_SEARCHES + 1);
+        List<Sql> searches = new ArrayList<>();
+        for (int first = 0; first < keys.size(); first += step) {
+            searches.add(Sql.concat(
+                    field.keys(), " && ", array(keys.subList(first, Math.min(first + step, keys.size())))));
+        }
+        return Sql.concat("(", Sql.join(" OR ", searches), ")");
+    }
+
+    private boolean isShort(FieldSql field, List<String> keys) {
+        return keys.size() <= MAX_SHORT_LIST || needsLiterals(field);
+    }
+
+    private boolean isSearched(FieldSql field) {
+        return !onlyTests && (field.isId() || collection.isIndexed(field.path()));
+    }
+
+    private Sql list(FieldSql field, List<String> keys) {
+        return (showsValues && isShort(field, keys)) || needsLiterals(field)
+                ? Sql.of(keys.stream().map(Sql::literal).collect(Collectors.joining(", ", "ARRAY[", "]::text[]")))
+                : array(keys);
+    }
+
+    private static Sql array(List<String> keys) {
+        return Sql.of("?::text[]", (Object) keys.toArray(String[]::new));
+    }
+
+    /** PostgreSQL compares a row with each element of an array. In the names of an object, it does a binary search. */
+    private static Sql set(List<String> keys) {
+        return Sql.concat("(SELECT jsonb_object_agg(k, 0) FROM unnest(", array(keys), ") k)");
     }
 
     /** An equal array has the same first element. */

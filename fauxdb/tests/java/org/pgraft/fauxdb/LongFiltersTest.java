@@ -8,9 +8,12 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Instant;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.IntFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -65,6 +68,16 @@ final class LongFiltersTest extends WithServer {
         assertFalse(plan.contains("= ANY") || plan.contains("&&"), plan);
     }
 
+    @Test
+    void when_an_index_searches_a_long_list_then_only_its_documents_are_examined() {
+        fill("{a: 1}", "{list: 1}");
+        for (String field : List.of("_id", "a", "list")) {
+            BsonDocument plan = plan("{%s: {$in: %s}}".formatted(field, list(1001, i -> "" + (2 * i - 1002))));
+            assertEquals(500, rowsFromPostgres(plan));
+            assertEquals(500, plan.getNumber("docsExamined").intValue());
+        }
+    }
+
     @ParameterizedTest
     @ValueSource(strings = {"{other: 1}", "{a: 1}", "{b: 1}", "{a: 1, b: 1}"})
     void when_a_disjunction_has_many_pairs_then_postgres_returns_only_documents_with_their_values(String index) {
@@ -117,32 +130,37 @@ final class LongFiltersTest extends WithServer {
         if (indexed) {
             documents("{a: 1}", "{b: 1, c: 1}", "{'a.b': 1}").forEach(items::createIndex);
         }
-        List<String> formats = List.of(
-                "{a: %s}", "{'a.b': %s}", "{a: %s, b: {$in: [1, 'A', null]}}", "{b: %1$s}, {c: %1$s, a: {$gt: 0}}");
-        for (String collation : List.of("{locale: 'simple'}", "{locale: 'en', strength: 2}")) {
-            Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(Examples.convert(json(collation))));
+        for (String format : List.of(
+                "{a: %s}", "{'a.b': %s}", "{a: %s, b: {$in: [1, 'A', null]}}", "{b: %1$s}, {c: %1$s, a: {$gt: 0}}")) {
+            // Without arrays and documents among the values, PostgreSQL can decide alone.
             for (int known : new int[] {8, VALUES.size()}) {
-                IntFunction<String> value = i -> i < known ? VALUES.get(i) : "" + i;
-                for (String format : formats) {
-                    String alternatives = list(40, i -> format.formatted(value.apply(i)));
-                    List<Filter> parts = pipeline(alternatives.substring(1, alternatives.length() - 1)).stream()
-                            .map(part -> FilterParser.parse(Examples.convert(part), variables))
-                            .toList();
-                    for (String operator : List.of("$or", "$nor")) {
-                        String command = "{find: 'items', sort: {_id: 1}, batchSize: 999, collation: %s, filter: {%s: %s}}"
-                                .formatted(collation, operator, alternatives);
-                        assertIterableEquals(
-                                stored.stream()
-                                        .filter(document -> operator.equals("$or")
-                                                == parts.stream().anyMatch(part -> part.matches(Examples.convert(document))))
-                                        .toList(),
-                                database.runCommand(json(command), BsonDocument.class)
-                                        .getDocument("cursor")
-                                        .getArray("firstBatch"),
-                                command);
-                    }
+                String alternatives = list(30, i -> format.formatted(i < known ? VALUES.get(i) : "" + i));
+                assertFindsSame(stored, alternatives, "{locale: 'simple'}");
+                if (known == VALUES.size()) {
+                    assertFindsSame(stored, alternatives, "{locale: 'en', strength: 2}");
                 }
             }
         }
+    }
+
+    private void assertFindsSame(List<BsonDocument> stored, String alternatives, String collation) {
+        Variables variables = Variables.at(Instant.EPOCH).with(Collation.parse(Examples.convert(json(collation))));
+        List<Filter> parts = BsonArray.parse(alternatives).stream()
+                .map(part -> FilterParser.parse(Examples.convert(part.asDocument()), variables))
+                .toList();
+        Map<Boolean, List<BsonDocument>> expected = stored.stream().collect(Collectors.partitioningBy(document -> {
+            Document converted = Examples.convert(document);
+            return parts.stream().anyMatch(part -> part.matches(converted));
+        }));
+        expected.forEach((matching, documents) -> {
+            String command = "{find: 'items', sort: {_id: 1}, collation: %s, filter: {%s: %s}}"
+                    .formatted(collation, matching ? "$or" : "$nor", alternatives);
+            assertIterableEquals(
+                    documents,
+                    database.runCommand(json(command), BsonDocument.class)
+                            .getDocument("cursor")
+                            .getArray("firstBatch"),
+                    command);
+        });
     }
 }

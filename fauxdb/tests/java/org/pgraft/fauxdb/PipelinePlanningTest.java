@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import com.mongodb.client.MongoDatabase;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
 import org.bson.BsonInt32;
@@ -67,6 +68,15 @@ final class PipelinePlanningTest extends WithServer {
                 .intValue();
         assertTrue(examined > 0 && examined <= 130, () -> examined + " documents: " + plan.toJson());
         assertEquals(Set.copyOf(run(PLANT, BARRIER + stages)), Set.copyOf(run(PLANT, stages)));
+    }
+
+    @Test
+    void when_several_stages_have_many_conditions_then_the_last_one_also_applies_to_the_groups() {
+        String match = IntStream.range(0, 10)
+                .mapToObj(i -> "other" + i + ": null")
+                .collect(Collectors.joining(", ", "{$match: {", "}}, "));
+        String stages = match + match + "{$match: {other: 1}}, {$group: {_id: '$device'}}";
+        assertEquals(List.of(), run(PLANT, stages));
     }
 
     @Test
