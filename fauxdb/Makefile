@@ -29,7 +29,7 @@ target/fauxdb.jar: Makefile pom.xml ../VERSION ../packaging/downloads.sha256 $(s
 	@rm -rf target/lib
 	@$(MAVEN) -q -Dmaven.test.skip=true package
 	@../scripts/check_downloads target/lib/*.jar
-	@cd target/lib && $(JAVA_HOME)/bin/jar xf jna-*.jar com/sun/jna/linux-
+	@cd target/lib && $(JAVA_HOME)/bin/jar xf jna-*.jar com/sun/jna/linux-x86-64 com/sun/jna/linux-aarch64
 	@cd target && $(JAVA_HOME)/bin/jar xf lib/postgresql-*.jar $(REPLACED).class
 	@sha256sum --check --status <<<'$(REPLACED_SHA256) target/$(REPLACED).class' || { \
 		echo 'make: pgjdbc has changed $(REPLACED); see fauxdb/Makefile' >&2; exit 1; }

@@ -158,7 +158,7 @@ final class Branches {
         return List.of(this);
     }
 
-    /** Of more conditions, {@link FilterSql} leaves some out. Which ones depends on how they are grouped. */
+    /** Of more conditions, {@link FilterSql} leaves some out. Which ones depends on the others. */
     private static boolean areFew(int conditions) {
         return conditions <= FilterSql.MAX_CONDITIONS;
     }

@@ -16,7 +16,7 @@ final class GrammarTest {
     /** They are random, read the clock, write elsewhere, or need a special index or server. Other tests have them. */
     private static final Set<String> ELSEWHERE = Set.of(
             ("$rand $currentDate $out $merge $text $meta $near $nearSphere $geoWithin $geoIntersects $geoNear"
-                            + " $documents $collStats $indexStats $changeStream $natural $clusterTime")
+                            + " $documents $collStats $indexStats $currentOp $changeStream $natural $clusterTime")
                     .split(" "));
 
     private static String page() throws IOException {
