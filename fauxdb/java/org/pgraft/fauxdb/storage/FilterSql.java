@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -173,9 +174,11 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         if (!isLong(conjuncts)) {
             return combine(filters, " AND ", this::translate);
         }
+        // A negation rarely excludes much, and must not take the place of a condition that does.
+        Predicate<Filter> selective = part -> !(part instanceof Filter.Not) && usesIndex(part);
         List<Filter> chosen = Stream.concat(
-                        conjuncts.stream().filter(this::usesIndex).limit(MAX_CONDITIONS),
-                        conjuncts.stream().filter(part -> !usesIndex(part)).limit(MAX_UNINDEXED))
+                        conjuncts.stream().filter(selective).limit(MAX_CONDITIONS),
+                        conjuncts.stream().filter(selective.negate()).limit(MAX_UNINDEXED))
                 .toList();
         return new Condition(combine(chosen, " AND ", this::translate).sql, false);
     }

@@ -101,6 +101,13 @@ final class LongFiltersTest extends WithServer {
     }
 
     @Test
+    void when_many_exclusions_precede_an_indexed_value_then_its_index_is_used() {
+        fill("{a: 1}", "{b: 1}");
+        String filter = "{$and: %s, b: 'v500'}".formatted(list(100, i -> "{a: {$ne: " + i + "}}"));
+        assertEquals(1, rowsFromPostgres(plan(filter)));
+    }
+
+    @Test
     void when_two_long_lists_fit_one_index_then_it_is_not_searched_for_each_combination() {
         fill("{a: 1, b: 1}");
         String filter = "{a: {$in: %s}, b: {$in: %s}}".formatted(list(400, i -> "" + i), list(400, i -> "'v" + i + "'"));

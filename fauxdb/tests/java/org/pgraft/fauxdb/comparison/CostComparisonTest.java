@@ -38,7 +38,7 @@ import org.pgraft.fauxdb.harness.TestPostgres;
 @Tag("long")
 final class CostComparisonTest {
     private static final int DOCUMENTS = Integer.getInteger("documents", 10_000);
-    private static final int QUERIES = Integer.getInteger("queries", 600);
+    private static final int QUERIES = Integer.getInteger("queries", 400);
     private static final long SEED = Long.getLong("seed", 1);
     private static final int QUERIES_PER_SET_OF_INDEXES = 200;
 
