@@ -112,7 +112,7 @@ public final class DryRun {
         }
     }
 
-    /** A pipeline parses the stages in a {@code $lookup} with variables only when it runs, so this descends into them. */
+    /** The stages in a {@code $lookup} with variables are parsed only when it runs, so this descends into them. */
     private static void pipeline(List<Object> stages, Variables variables, String database) {
         List<Object> ordinary = new ArrayList<>(stages);
         for (Object element : stages) {

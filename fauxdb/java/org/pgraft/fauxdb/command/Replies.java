@@ -72,7 +72,7 @@ public final class Replies {
         LoggerFactory.getLogger(Replies.class).warn("command failed unexpectedly", cause);
         return Code.InternalError.error(
                 cause instanceof LinkageError
-                        ? "FauxDB could not load a library; check its log and its installation, and restart it: " + cause
+                        ? "FauxDB could not load a library; check its installation, and restart it: " + cause
                         : cause.toString());
     }
 

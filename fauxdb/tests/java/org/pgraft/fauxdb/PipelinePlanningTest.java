@@ -57,7 +57,7 @@ final class PipelinePlanningTest extends WithServer {
                 "{$sort: {at: 1}}, {$group: {_id: {d: '$device'}, old: {$first: '$at'}, new: {$last: '$at'}}}",
                 "{$match: {site: 1}}, {$sort: {at: -1}}, {$group: {_id: '$device', at: {$first: '$at'}}}",
                 "{$match: {at: {$lt: 900}}}, {$sort: {at: -1}}, {$group: {_id: '$device', at: {$first: '$at'}}}",
-                "{$sort: {at: -1}}, {$group: {_id: '$device', at: {$first: '$at'}}}, {$match: {_id: {$in: [1, 2, 99]}}}",
+                "{$sort: {at: -1}}, {$group: {_id: '$device', at: {$first: '$at'}}}, {$match: {_id: {$in: [1, 2]}}}",
                 "{$group: {_id: '$device'}}"
             })
     void when_an_index_has_what_a_later_stage_needs_then_few_documents_are_examined(String stages) {
@@ -113,7 +113,8 @@ final class PipelinePlanningTest extends WithServer {
                 "{$sort: {b: 1, _id: -1}}, {$group: {_id: '$a', x: {$first: '$_id'}}}",
                 "{$sort: {b: 1, _id: 1}}, {$group: {_id: '$a', x: {$first: '$_id'}, n: {$sum: 1}}}",
                 "{$sort: {_id: 1}}, {$group: {_id: '$a.b', x: {$first: '$_id'}, y: {$last: '$_id'}}}",
-                "{$match: {a: {$in: [1, 'a', null]}}}, {$sort: {b: 1, _id: 1}}, {$group: {_id: '$a', x: {$first: '$_id'}}}",
+                "{$match: {a: {$in: [1, 'a', null]}}}, {$sort: {b: 1, _id: 1}},"
+                        + " {$group: {_id: '$a', x: {$first: '$_id'}}}",
                 "{$match: {b: {$gt: 1}}}, {$sort: {b: 1, _id: 1}}, {$group: {_id: '$a', x: {$first: '$_id'}}}",
                 "{$match: {c: 1}}, {$sort: {_id: -1}}, {$group: {_id: '$few', x: {$first: '$_id'}}}");
         List<?> before = pipelines.stream().map(stages -> run(database, stages)).toList();

@@ -14,8 +14,8 @@ import org.bson.BsonDocument;
 import org.bson.BsonValue;
 
 /**
- * The CPU times of queries, as tables in Markdown. A kind is not given in advance: it is one or two of the operators and
- * options that queries have in common.
+ * The CPU times of queries, as tables in Markdown. A kind is not given in advance: it is one or two of the operators
+ * and options that queries have in common.
  */
 final class CostTables {
     private static final int WORST = 8;
