@@ -69,10 +69,10 @@ public final class Main {
         });
         repeat("check the users", Duration.ofSeconds(1), () -> {
             if (services.monitor().status().role() != Role.UNAVAILABLE) {
-                services.postgres()
-                        .accounts()
-                        .review(services.postgres()::openOwn)
-                        .forEach(services.transactions()::endAll);
+                List<String> ended = services.postgres().accounts().review(services.postgres()::openOwn);
+                // The end of a transaction waits for its command.
+                services.activity().cancelLoggedOut(services.postgres().accounts());
+                ended.forEach(services.transactions()::endAll);
             }
         });
         repeat(

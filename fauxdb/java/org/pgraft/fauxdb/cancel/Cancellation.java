@@ -8,8 +8,8 @@ import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 
 /**
- * Ends a command early, after a disconnect, a {@code killOp} or its time limit. A loop that can be long calls
- * {@link #check}, and a wait uses {@link #onCancel}.
+ * Ends a command early, for example after a disconnect, a {@code killOp} or its time limit. A loop that can be long
+ * calls {@link #check}, and a wait uses {@link #onCancel}.
  *
  * <p>It belongs to the thread while that executes the command. It cannot be an argument, because the pipeline of a
  * cursor serves several commands. Thread-safe; no method blocks by itself.

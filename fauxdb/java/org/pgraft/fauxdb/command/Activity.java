@@ -12,6 +12,8 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.pgraft.fauxdb.command.Operation.State;
+import org.pgraft.fauxdb.storage.Account;
+import org.pgraft.fauxdb.storage.Accounts;
 
 /**
  * The operations in progress, and the counters of connections, bytes and commands for {@code serverStatus}.
@@ -73,6 +75,16 @@ public final class Activity {
     public void end(Operation operation) {
         inProgress.remove(operation);
         operation.cancellation.end();
+    }
+
+    /** Cancels the commands of users who have lost their access. Nobody else could end them. */
+    public void cancelLoggedOut(Accounts accounts) {
+        for (Operation operation : inProgress) {
+            Account account = operation.client.account;
+            if (account != null && operation.isShown() && !accounts.isValid(account)) {
+                operation.cancellation.cancel(Accounts.loggedOut(account.name()));
+            }
+        }
     }
 
     Stream<Operation> inProgress() {

@@ -26,6 +26,8 @@ public final class Replies {
     /** The codes in the specification "Change Streams" that are not also retryable. */
     private static final Set<Integer> RESUMABLE = Set.of(63, 133, 150, 234, 13388);
 
+    private static final Set<Integer> CANCELED = Set.of(Code.Interrupted.number(), Code.MaxTimeMSExpired.number());
+
     private static final int MAX_MESSAGE = 4000;
 
     private Replies() {}
@@ -91,6 +93,12 @@ public final class Replies {
                     && (ends || !request.inTransaction())
                     && RETRYABLE.contains(number)) {
                 reply.put("errorLabels", List.of("RetryableWriteError"));
+            } else if (request.body().containsKey("txnNumber")
+                    && !request.inTransaction()
+                    && !reply.containsKey("writeConcernError")
+                    && CANCELED.contains(number)) {
+                // This may be a retry whose first attempt has committed. The driver then reports the error of that one.
+                reply.put("errorLabels", List.of("NoWritesPerformed"));
             }
         }
         // With this time, drivers mark the reads that must see their own writes. A secondary refuses those.

@@ -23,8 +23,10 @@ final class SessionCommands {
     static Document commit(Call call) {
         WriteId id = writeId(call.client(), call.request());
         // An error would look like an abort, also if an earlier attempt has committed.
-        new Cancellation().run(() -> call.services().transactions().commit(id, call.client().user));
-        return new Document();
+        return Cancellation.ignoring(() -> {
+            call.services().transactions().commit(id, call.client().user);
+            return new Document();
+        });
     }
 
     static Document abort(Call call) {

@@ -71,7 +71,8 @@ public final class Accounts {
                 && Math.min(now - reviewedNanos, now - admitted.nanos) < REVIEW_TIME.toNanos();
     }
 
-    static MongoServerError loggedOut(String name) {
+    /** The error for a command of a user who has lost its access. */
+    public static MongoServerError loggedOut(String name) {
         return Code.Unauthorized.error("user \"" + name + "\" must log in again");
     }
 

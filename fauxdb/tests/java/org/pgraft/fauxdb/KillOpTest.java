@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.Programs;
@@ -174,6 +175,27 @@ final class KillOpTest extends WithSlowCommands {
     }
 
     @Test
+    void when_a_retry_is_killed_then_it_does_not_deny_the_commit_of_its_first_attempt() throws IOException {
+        String write = "{insert: 'items', documents: [{}], lsid: {id: 'retried'}, txnNumber: NumberLong(1)}";
+        String commit = "{commitTransaction: 1, " + transaction + "}";
+        run(write);
+        run("{insert: 'items', documents: [{}], startTransaction: true, " + transaction + "}");
+        run(commit);
+        occupyAllConnections();
+
+        Socket killed = start(write);
+        kill("{op: 'insert'}");
+        for (Socket retry : List.of(killed, start(write.replace("lsid", "maxTimeMS: 1, lsid")))) {
+            // A driver then reports the error of the first attempt.
+            assertEquals(BsonArray.parse("['NoWritesPerformed']"), Wire.reply(retry).get("errorLabels"));
+        }
+        Socket committing = start(commit);
+        kill("{'command.commitTransaction': 1}");
+        openGate();
+        assertEquals(0, outcome(committing));
+    }
+
+    @Test
     void when_a_command_of_a_transaction_is_killed_then_the_transaction_aborts() throws IOException {
         run("{insert: 'items', documents: [{}], startTransaction: true, " + transaction + "}");
         Socket client = start(SLOW_PIPELINE.replace("cursor", transaction + ", cursor"));
@@ -262,6 +284,21 @@ final class KillOpTest extends WithSlowCommands {
             lock.rollback();
             assertEquals(1, count.join());
         }
+    }
+
+    @Test
+    void when_a_user_loses_its_login_then_its_commands_end() {
+        own.insertOne(json("{}"));
+        CompletableFuture<?> pipeline = CompletableFuture.runAsync(
+                () -> evilClient.getDatabase(evil).runCommand(json(SLOW_PIPELINE.replace("items", "c"))));
+        Programs.await(
+                "the pipeline computes",
+                () -> !operations(evilClient.getDatabase("admin"), "'command.aggregate': 'c', secs_running: {$gt: 0}")
+                        .isEmpty());
+
+        asAdministrator("ALTER ROLE EVIL NOLOGIN");
+
+        Programs.await("the pipeline has failed", pipeline::isCompletedExceptionally);
     }
 
     @Test
