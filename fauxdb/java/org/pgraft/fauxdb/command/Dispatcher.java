@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Values;
@@ -33,7 +34,9 @@ public final class Dispatcher {
         /** It can wait until another transaction has ended. */
         STARTS_TRANSACTION,
         /** A write that is repeated; see {@link LockWaits}. */
-        WAITS_FOR_LOCK,
+        REPEATS_SHORT_WRITE,
+        /** The same for one that can take long, such as a batch that commits only once. */
+        REPEATS_LONG_WRITE,
         /** It was canceled in the queue of another lane, and only needs to fail. */
         CANCELED
     }
@@ -51,9 +54,8 @@ public final class Dispatcher {
      * The next attempt of a write, after a wait for a lock or after a part.
      *
      * @param ready the attempt must not start before
-     * @param begun whether a part has ended, so that the command continues without its client
      */
-    public record Retry(Lane lane, CompletableFuture<Void> ready, boolean begun, Supplier<Result> attempt) {}
+    public record Retry(Lane lane, CompletableFuture<Void> ready, Supplier<Result> attempt) {}
 
     private static final Set<String> BATCH_WRITES = Set.of("insert", "update", "delete");
     private static final Histogram DURATION = Histogram.build(
@@ -128,21 +130,26 @@ public final class Dispatcher {
         final Client client;
         final Request request;
         final Start start;
+        final BooleanSupplier abandoned;
         boolean first = true;
+
+        /** Whether it also runs if its client has disconnected. */
+        boolean continues;
 
         /** Null unless it is a write outside a transaction. */
         Execution write;
 
         /** See {@link LockWaits#attempt}. */
-        Duration patience;
+        Duration worked;
 
         /** When the command began, or its last part ended. */
         long progressNanos;
 
-        Attempt(Client client, Request request, Start start) {
+        Attempt(Client client, Request request, Start start, BooleanSupplier abandoned) {
             this.client = client;
             this.request = request;
             this.start = start;
+            this.abandoned = abandoned;
             progressNanos = start.nanos;
         }
 
@@ -150,14 +157,11 @@ public final class Dispatcher {
         Parts parts() {
             return write == null ? null : write.parts();
         }
-
-        boolean hasBegun() {
-            return parts() != null && parts().hasBegun();
-        }
     }
 
-    public Result execute(Client client, Request request) {
-        return execute(new Attempt(client, request, start()));
+    /** @param abandoned see {@link Task} */
+    Result execute(Client client, Request request, BooleanSupplier abandoned) {
+        return execute(new Attempt(client, request, start(), abandoned));
     }
 
     private Result execute(Attempt attempt) {
@@ -167,7 +171,7 @@ public final class Dispatcher {
         Supplier<Document> injected = () -> services.failPoints().around(client, request, command);
         try {
             // After a lost access, the driver connects again, and then reports the failed login.
-            Result result = hasLostAccess(client)
+            Result result = hasLostAccess(client) || (!attempt.continues && attempt.abandoned.getAsBoolean())
                     ? Result.CLOSE
                     : complete(client, request, attempt.start, attempt.first ? injected : command);
             if (attempt.parts() != null) {
@@ -175,11 +179,15 @@ public final class Dispatcher {
             }
             return result;
         } catch (LockWaits.Blocked blocked) {
-            attempt.patience = blocked.patience;
+            attempt.worked = blocked.worked;
+            attempt.continues = attempt.parts() != null && attempt.parts().hasChangedDocuments();
             Duration waited = Duration.ofNanos(System.nanoTime() - attempt.progressNanos);
-            return retry(attempt, Lane.WAITS_FOR_LOCK, lockWaits.pause(waited));
+            boolean oneStep = attempt.write.isSingleWrite() || attempt.parts() != null;
+            Lane lane = oneStep && !blocked.isSlow() ? Lane.REPEATS_SHORT_WRITE : Lane.REPEATS_LONG_WRITE;
+            return retry(attempt, lane, lockWaits.pause(waited));
         } catch (Parts.Unfinished unfinished) {
-            attempt.patience = null;
+            attempt.worked = null;
+            attempt.continues = true;
             attempt.progressNanos = System.nanoTime();
             return retry(attempt, Lane.NEEDS_CONNECTION, CompletableFuture.completedFuture(null));
         }
@@ -187,7 +195,7 @@ public final class Dispatcher {
 
     private Result retry(Attempt attempt, Lane lane, CompletableFuture<Void> ready) {
         attempt.first = false;
-        return new Result(null, null, new Retry(lane, ready, attempt.hasBegun(), () -> execute(attempt)));
+        return new Result(null, null, new Retry(lane, ready, () -> execute(attempt)));
     }
 
     /** Turns the reply or the error of a command into its result. */
@@ -281,7 +289,8 @@ public final class Dispatcher {
         Client client = attempt.client;
         Request request = attempt.request;
         Command command = Commands.of(request);
-        if (attempt.hasBegun() && services.monitor().status().version() != attempt.start.version) {
+        boolean begun = attempt.parts() != null && attempt.parts().hasBegun();
+        if (begun && services.monitor().status().version() != attempt.start.version) {
             // A server that is the primary again may have lost the earlier parts.
             throw Code.InterruptedDueToReplStateChange.error("the primary changed during the write");
         }
@@ -300,7 +309,7 @@ public final class Dispatcher {
                     attempt.write = new Execution(services, client, request, command);
                 }
                 Execution write = attempt.write;
-                reply = lockWaits.attempt(client.user, request, write.isSingleWrite(), attempt.patience, write::run);
+                reply = lockWaits.attempt(client.user, request, write.isSingleWrite(), attempt.worked, write::run);
             }
         } finally {
             if (command.kind() == Kind.SCHEMA) {

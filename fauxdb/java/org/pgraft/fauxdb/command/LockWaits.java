@@ -1,12 +1,11 @@
 package org.pgraft.fauxdb.command;
 
 import java.time.Duration;
-import java.util.Arrays;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
@@ -33,22 +32,28 @@ final class LockWaits {
 
     private static final Duration LATER = Duration.ofMillis(250);
 
-    /** For a repeated attempt that may not wait. */
+    /** For a repeated attempt that may not wait, and has little work to lose. */
     private static final Duration LOOK = Duration.ofMillis(2);
 
     private static final Duration MAX_PAUSE = Duration.ofSeconds(1);
+
+    private static final int MAX_HELD = 1000;
 
     /** Ends an attempt that has had no effect, and must be repeated. */
     static final class Blocked extends RuntimeException {
         private static final long serialVersionUID = 1;
 
-        /** How long the next attempt may wait for each lock. */
-        final Duration patience;
+        /** The time before the wait. A longer wait than this would cost more than to do the work again. */
+        final Duration worked;
 
-        /** @param worked a longer wait than this would cost more than to do the work again */
         Blocked(Duration worked) {
             super(null, null, false, false);
-            patience = worked.compareTo(LATER) > 0 ? worked : LATER;
+            this.worked = worked;
+        }
+
+        /** Whether the next attempt can keep its thread for longer than a wait does. */
+        boolean isSlow() {
+            return worked.compareTo(LATER) > 0;
         }
     }
 
@@ -57,12 +62,26 @@ final class LockWaits {
      * All batches on a collection have the same target, because they could deadlock again.
      *
      * @param user anybody can name a collection, so users do not share targets
+     * @param documents a hash, because a filter can be large. A collision only shortens a wait
      */
-    private record Target(String user, List<Object> documents) {}
+    private record Target(String user, int documents) {
+        static Target of(String user, Request request, boolean single) {
+            Object filter = single ? Writes.filterOfSingleWrite(request) : null;
+            return new Target(
+                    user, Objects.hash(request.database(), request.body().get(request.name()), filter));
+        }
+    }
 
     private final int limit;
     private final int userLimit;
     private final Set<Target> waiting = new HashSet<>();
+
+    /**
+     * The documents for which a first attempt has waited in vain, until a write of them succeeds. Their further writers
+     * skip that wait. Together, they would occupy all threads of their user.
+     */
+    private final Set<Target> held = ConcurrentHashMap.newKeySet();
+
     private final AtomicInteger paused = new AtomicInteger();
 
     LockWaits(Settings settings) {
@@ -73,27 +92,49 @@ final class LockWaits {
     /**
      * Runs an attempt of a write, which gets its limit for each lock.
      *
-     * @param patience that of the last {@link Blocked}; null in the first attempt
+     * @param worked that of the last {@link Blocked}; null in the first attempt
      * @throws Blocked if the write must be repeated
      */
-    <T> T attempt(String user, Request request, boolean single, Duration patience, Function<Duration, T> write) {
-        if (patience == null) {
-            return write.apply(single ? FIRST_OF_SINGLE_WRITE : FIRST_OF_BATCH);
-        }
-        Target target = new Target(
-                user,
-                Arrays.asList(
-                        request.database(),
-                        request.body().get(request.name()),
-                        single ? Writes.filterOfSingleWrite(request) : null));
-        if (!enter(target)) {
-            return write.apply(LOOK);
+    <T> T attempt(String user, Request request, boolean single, Duration worked, Function<Duration, T> write) {
+        if (worked != null) {
+            return repeat(Target.of(user, request, single), worked, write);
+        } else if (!single) {
+            return write.apply(FIRST_OF_BATCH);
+        } else if (!held.isEmpty() && held.contains(Target.of(user, request, true))) {
+            return repeat(Target.of(user, request, true), Duration.ZERO, write);
         }
         try {
-            return write.apply(patience);
-        } finally {
-            leave(target);
+            return write.apply(FIRST_OF_SINGLE_WRITE);
+        } catch (Blocked e) {
+            // An entry remains if all its writes have failed.
+            if (held.size() >= MAX_HELD) {
+                held.clear();
+            }
+            held.add(Target.of(user, request, true));
+            throw e;
         }
+    }
+
+    private <T> T repeat(Target target, Duration worked, Function<Duration, T> write) {
+        boolean waits = enter(target);
+        try {
+            // With only a look, a long batch would hardly ever get through a busy collection.
+            T result = write.apply(waits ? longer(worked, LATER) : longer(shorter(worked, FIRST_OF_BATCH), LOOK));
+            held.remove(target);
+            return result;
+        } finally {
+            if (waits) {
+                leave(target);
+            }
+        }
+    }
+
+    private static Duration longer(Duration a, Duration b) {
+        return a.compareTo(b) > 0 ? a : b;
+    }
+
+    private static Duration shorter(Duration a, Duration b) {
+        return a.compareTo(b) < 0 ? a : b;
     }
 
     private synchronized boolean enter(Target target) {

@@ -55,6 +55,11 @@ final class Parts {
         return begun;
     }
 
+    /** Whether a part has committed a change. */
+    boolean hasChangedDocuments() {
+        return committed > 0;
+    }
+
     /**
      * Runs and commits the next part, and returns the reply after the last one.
      *
@@ -118,21 +123,21 @@ final class Parts {
     }
 
     /**
-     * Ends the command. If it has failed, its reply then says that the committed parts remain.
+     * Ends the command. If it has failed, its reply then says how much it has committed.
      *
      * @param reply may be null
      */
     void end(Document reply) {
         statements.close();
-        if (committed > 0 && reply != null && reply.get("code") instanceof Integer number) {
+        if (hasChangedDocuments() && reply != null && reply.get("code") instanceof Integer number) {
             Code code = AFTER_COMMIT.get(number);
             if (code != null) {
                 reply.append("code", code.number()).append("codeName", code.name());
             }
             reply.put(
                     "errmsg",
-                    reply.get("errmsg") + "; the command has changed at least " + committed
-                            + " documents, and these changes remain");
+                    reply.get("errmsg") + "; the command has already committed the changes of at least " + committed
+                            + " documents, and does not undo them");
         }
     }
 }

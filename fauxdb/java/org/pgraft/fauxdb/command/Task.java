@@ -5,7 +5,6 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.pgraft.fauxdb.command.Dispatcher.Result;
-import org.pgraft.fauxdb.command.Dispatcher.Retry;
 
 /**
  * A command that waits for its execution.
@@ -24,13 +23,6 @@ public record Task(
         Consumer<Supplier<Result>> answer) {
     /** Executes the command alone, in this thread. */
     public void run(Dispatcher dispatcher) {
-        answer.accept(() -> abandoned.getAsBoolean() ? Result.CLOSE : dispatcher.execute(client, request));
-    }
-
-    /** Makes a further attempt in this thread. */
-    public void run(Retry retry) {
-        answer.accept(() -> !retry.begun() && abandoned.getAsBoolean()
-                ? Result.CLOSE
-                : retry.attempt().get());
+        answer.accept(() -> dispatcher.execute(client, request, abandoned));
     }
 }

@@ -206,7 +206,8 @@ final class Connection extends ChannelInboundHandlerAdapter {
             Retry retry = result.retry();
             if (retry != null) {
                 Task task = task(complete, request, responseTo, retry.lane());
-                when(retry.ready(), complete, () -> task.queue().execute(() -> task.run(retry)));
+                Runnable attempt = () -> task.answer().accept(retry.attempt());
+                when(retry.ready(), complete, () -> task.queue().execute(attempt));
                 repeated = true;
             }
             Document reply = result.reply();

@@ -69,8 +69,9 @@ public final class Server {
 
     private ThreadPoolExecutor threads(Dispatcher.Lane lane) {
         int all = settings.maxUserConnections();
+        boolean repeats = lane == Dispatcher.Lane.REPEATS_SHORT_WRITE || lane == Dispatcher.Lane.REPEATS_LONG_WRITE;
         // One thread remains for the repeated writes that do not wait in PostgreSQL.
-        int count = lane == Dispatcher.Lane.WAITS_FOR_LOCK ? Share.WAITING_WRITES.of(all) + 1 : all;
+        int count = repeats ? Share.WAITING_WRITES.of(all) + 1 : all;
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 count, count, 1, TimeUnit.MINUTES, new LinkedBlockingQueue<>(), new DefaultThreadFactory("command"));
         pool.allowCoreThreadTimeOut(true);

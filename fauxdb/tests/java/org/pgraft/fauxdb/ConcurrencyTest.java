@@ -9,11 +9,14 @@ import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoCollection;
 import com.mongodb.client.model.IndexOptions;
 import com.mongodb.client.model.UpdateOneModel;
+import java.sql.Connection;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.bson.BsonDocument;
 import org.junit.jupiter.api.Test;
@@ -24,6 +27,7 @@ import org.pgraft.fauxdb.harness.WithUsers;
 /** Writes do not fail because of each other, and commands that wait leave connections for the others. */
 class ConcurrencyTest extends WithUsers {
     private static final BsonDocument INCREMENT = json("{$inc: {n: 1}}");
+    private static final Predicate<String> FIRST_ATTEMPT = attempt -> attempt.endsWith(" 100");
 
     private static CompletableFuture<Void> inBackground(int threads, IntConsumer task) {
         return CompletableFuture.runAsync(() -> Programs.inParallel(threads, task), body -> new Thread(body).start());
@@ -126,6 +130,15 @@ class ConcurrencyTest extends WithUsers {
         assertEquals(documents("{_id: 0, n: 13}", "{_id: 1, n: 1}"), all(own.find()));
     }
 
+    /** Each attempt also runs this PL/pgSQL. */
+    private void logAttempts(String body) {
+        asEvil("""
+            CREATE FUNCTION EVIL.log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+              RAISE LOG 'attempt of %: % %', 'EVIL', TG_OP, current_setting('lock_timeout'); BODY; RETURN NULL; END $$;
+            CREATE TRIGGER log BEFORE UPDATE OR DELETE ON EVIL.c EXECUTE FUNCTION EVIL.log()
+            """.replace("BODY", body));
+    }
+
     /** Each attempt of a write on the collection of the user, as its kind and its limit for locks in milliseconds. */
     private List<String> attempts() {
         return POSTGRES.log()
@@ -151,11 +164,7 @@ class ConcurrencyTest extends WithUsers {
                 ClientSession second = evilClient.startSession()) {
             first.startTransaction();
             second.startTransaction();
-            asEvil("""
-                CREATE FUNCTION EVIL.log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
-                  RAISE LOG 'attempt of %: % %', 'EVIL', TG_OP, current_setting('lock_timeout'); RETURN NULL; END $$;
-                CREATE TRIGGER log BEFORE UPDATE OR DELETE ON EVIL.c EXECUTE FUNCTION EVIL.log()
-                """);
+            logAttempts("NULL");
             own.updateOne(first, json("{_id: 0}"), INCREMENT);
             own.updateOne(second, json("{_id: 1}"), INCREMENT);
             CompletableFuture<Void> writes = inBackground(80, number -> write(own, number));
@@ -175,6 +184,82 @@ class ConcurrencyTest extends WithUsers {
         assertEquals(documents("{_id: 0, n: 81}"), all(own.find()));
     }
 
+    private List<String> attemptsOfDelete() {
+        return attempts().stream()
+                .filter(attempt -> attempt.startsWith("DELETE"))
+                .toList();
+    }
+
+    @Test
+    void when_a_document_stays_locked_then_only_its_first_writer_waits_in_its_first_attempt() throws Exception {
+        own.insertMany(numbered(2, "n: 0"));
+        logAttempts("NULL");
+        try (Connection holder = POSTGRES.begin("SELECT FROM " + evil + ".c WHERE doc -> '_id' = '0' FOR UPDATE")) {
+            CompletableFuture<Void> first = inBackground(1, number -> own.deleteOne(json("{_id: 0}")));
+            Programs.await("it was repeated", () -> attemptsOfDelete().size() > 1);
+            CompletableFuture<Void> second = inBackground(1, number -> own.updateOne(json("{_id: 0}"), INCREMENT));
+            Programs.await("the second has tried", () -> attempts().toString().contains("UPDATE"));
+            assertEquals(List.of("DELETE 100"), attempts().stream().filter(FIRST_ATTEMPT).toList());
+
+            own.updateOne(json("{_id: 1}"), INCREMENT);
+            holder.commit();
+            first.join();
+            second.join();
+        }
+        own.insertOne(json("{_id: 0}"));
+        own.deleteOne(json("{_id: 0}"));
+        assertEquals(
+                List.of("DELETE 100", "UPDATE 100", "DELETE 100"),
+                attempts().stream().filter(FIRST_ATTEMPT).toList());
+    }
+
+    @Test
+    void when_others_have_all_places_to_wait_then_a_slow_write_does_not_give_up_at_once() throws Exception {
+        own.insertMany(numbered(2, "n: 0"));
+        logAttempts("PERFORM pg_sleep(0.03) WHERE TG_OP = 'DELETE'");
+        try (Connection holder = POSTGRES.begin("SELECT FROM " + evil + ".c FOR UPDATE")) {
+            CompletableFuture<Void> others = inBackground(6, number -> write(own, number));
+            Programs.await("one of them waits", () -> attempts().contains("UPDATE 250"));
+            CompletableFuture<Void> slow = inBackground(1, number -> own.deleteOne(json("{_id: 1}")));
+            Programs.await("it has got no place", () -> attemptsOfDelete().stream()
+                    .anyMatch(Set.of("DELETE 2", "DELETE 20")::contains));
+            assertFalse(attempts().contains("DELETE 2"), attempts()::toString);
+            holder.commit();
+            others.join();
+            slow.join();
+        }
+    }
+
+    @Test
+    void when_repeated_batches_are_slow_then_another_write_is_still_repeated() throws Exception {
+        own.insertMany(numbered(3, "n: 0"));
+        asEvil("""
+            CREATE SEQUENCE EVIL.calls;
+            CREATE FUNCTION EVIL.hang() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
+              IF nextval('EVIL.calls') % 2 = 1 THEN RAISE lock_not_available; END IF;
+              WHILE NEW.doc -> '_id' <> '0' AND NOT pg_try_advisory_xact_lock_shared(1) LOOP
+                PERFORM pg_sleep(0.1);
+              END LOOP;
+              RETURN NULL; END $$;
+            CREATE TRIGGER hang AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.hang()
+            """);
+        List<CompletableFuture<Void>> batches = new ArrayList<>();
+        try (Connection holder = POSTGRES.begin("SELECT pg_advisory_xact_lock(1)")) {
+            for (int id : List.of(1, 2)) {
+                batches.add(inBackground(
+                        1,
+                        number -> own.bulkWrite(List.of(
+                                new UpdateOneModel<>(json("{_id: " + id + "}"), INCREMENT),
+                                new UpdateOneModel<>(json("{_id: 'none'}"), INCREMENT)))));
+                Programs.await("the batch hangs", () -> sleeping(evil).size() == id);
+            }
+            Programs.await("the write is done", inBackground(1, number -> write(own, number))::isDone);
+            holder.commit();
+        }
+        batches.forEach(CompletableFuture::join);
+        assertEquals(3, own.countDocuments(json("{n: 1}")));
+    }
+
     @Test
     void when_a_late_lock_timeout_cancels_a_write_then_it_is_repeated_and_applies_once() {
         own.insertOne(json("{_id: 0, n: 0}"));
@@ -188,8 +273,13 @@ class ConcurrencyTest extends WithUsers {
         assertEquals(documents("{_id: 0, n: 3}"), all(own.find()));
     }
 
+    private static List<String> sleeping(String role) {
+        return POSTGRES.sql(
+                "SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = '" + role + "'");
+    }
+
     private static List<String> hangingTasks() {
-        return POSTGRES.sql("SELECT pid FROM pg_stat_activity WHERE wait_event = 'PgSleep' AND usename = 'fauxdb'");
+        return sleeping("fauxdb");
     }
 
     private void startHangingTasks(MongoClient client) {

@@ -157,6 +157,20 @@ final class DisconnectTest extends WithSlowCommands {
     }
 
     @Test
+    void when_a_write_has_only_searched_and_waits_then_a_disconnect_ends_it() throws Exception {
+        items.insertMany(numbered(150, "n: 0"));
+        try (Connection holder = POSTGRES.begin("SELECT FROM " + table + " FOR UPDATE")) {
+            start("{update: 'items', updates: [{q: {}, u: {$inc: {n: 1}}, multi: true}]}");
+            Programs.await("it waits", () -> !POSTGRES.sql("SELECT 1 FROM pg_locks WHERE NOT granted")
+                    .isEmpty());
+            disconnectAll();
+            awaitOperations(0, "{}");
+            holder.commit();
+        }
+        assertEquals(0, items.countDocuments(json("{n: 1}")));
+    }
+
+    @Test
     void when_unacknowledged_writes_precede_a_read_and_a_disconnect_then_only_the_read_ends() throws IOException {
         try (Socket client = Wire.connect(INSTANCE)) {
             for (int i = 0; i < 5; i++) {
