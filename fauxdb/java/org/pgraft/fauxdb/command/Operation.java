@@ -85,11 +85,13 @@ public final class Operation {
         return isShown() && (command.kind() != Kind.SESSION || isGetMore());
     }
 
-    /** Cancels a read. A write continues, because its client need not wait for it. */
-    public void disconnected() {
-        if (stops() && !Dispatcher.writes(command, request)) {
+    /** Cancels a read, and returns whether it is one. A write continues, because its client need not wait for it. */
+    public boolean disconnected() {
+        boolean reads = stops() && !Dispatcher.writes(command, request);
+        if (reads) {
             cancellation.cancel(Code.ClientDisconnect.error("operation was interrupted: the client has disconnected"));
         }
+        return reads;
     }
 
     /** Completes with the future, which others may share, or when the command is canceled. */

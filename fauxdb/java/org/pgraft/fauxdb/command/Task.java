@@ -10,8 +10,7 @@ import org.pgraft.fauxdb.command.Dispatcher.Result;
  * A command that waits for its execution.
  *
  * @param queue for the attempts that it makes alone
- * @param abandoned whether its client has disconnected. It must not start then, because a late write could undo a newer
- *     one
+ * @param abandoned whether its client has disconnected. A write must not start then, because it could undo a newer one
  * @param answer computes the result and sends it. It must be called exactly once, and does not throw
  */
 public record Task(
@@ -23,6 +22,8 @@ public record Task(
         Consumer<Supplier<Result>> answer) {
     /** Executes the command alone, in this thread. */
     public void run(Dispatcher dispatcher) {
-        answer.accept(() -> dispatcher.execute(client, request, abandoned));
+        // A canceled read must start and fail, because that ends its cursor or its transaction.
+        answer.accept(
+                () -> dispatcher.execute(client, request, () -> abandoned.getAsBoolean() && !operation.disconnected()));
     }
 }

@@ -78,6 +78,41 @@ final class DisconnectTest extends WithSlowCommands {
         assertEquals(251, outcome(start("{commitTransaction: 1, " + transaction + "}")));
     }
 
+    @Test
+    void when_a_client_disconnects_while_its_getmore_waits_for_documents_then_its_cursor_ends() throws IOException {
+        run("{create: 'log', capped: true, size: 1000}");
+        run("{insert: 'log', documents: [{}]}");
+        BsonDocument cursor = run("{find: 'log', tailable: true, awaitData: true}");
+        Socket client = start(getMore(cursor, ", maxTimeMS: 600000"));
+        awaitOperations(1, "{op: 'getmore'}");
+
+        client.close();
+
+        awaitOperations(0, "{}");
+        assertEquals(43, outcome(start(getMore(cursor, ", maxTimeMS: 1"))));
+    }
+
+    @Test
+    void when_a_client_disconnects_while_its_read_is_in_a_queue_then_its_transaction_aborts() throws IOException {
+        items.insertMany(numbered(500, "a: 1"));
+        closeGate(500);
+        run("{insert: 'items', documents: [{}], startTransaction: true, " + transaction + "}");
+        // These occupy all threads for open cursors and transactions.
+        String getMore = getMore(run(SLOW_FIND), "");
+        for (int i = 0; i < CONNECTIONS; i++) {
+            start(getMore);
+        }
+        awaitOperations(CONNECTIONS, "{currentQueue: null}");
+        Socket client = start("{find: 'items', " + transaction + "}");
+        awaitOperations(1, "{op: 'query'}");
+
+        client.close();
+
+        awaitOperations(0, "{op: 'query'}");
+        openGate();
+        assertEquals(251, outcome(start("{commitTransaction: 1, " + transaction + "}")));
+    }
+
     /** The first ones run alone, and the others in groups. */
     private List<Socket> startSmallFinds() throws IOException {
         List<Socket> clients = new ArrayList<>();
