@@ -174,7 +174,8 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
             throw Code.BadValue.error("Failed to apply " + operator + " to the field '" + target
                     + "': the result is too large for a long");
         }
-        return result;
+        // As in MongoDB, an equal value of the same type is no change: 0.0 does not become -0.0.
+        return result.getClass() == old.getClass() && Values.equal(result, old) ? old : result;
     }
 
     private static boolean isInteger(Object value) {

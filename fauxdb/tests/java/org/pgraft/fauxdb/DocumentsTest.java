@@ -123,6 +123,15 @@ final class DocumentsTest extends WithServer {
     }
 
     @Test
+    void when_arithmetic_yields_an_equal_number_then_the_document_is_not_modified() {
+        BsonDocument stored = json("{_id: 1, zero: 0.0, price: NumberDecimal('1.5')}");
+        items.insertOne(stored);
+        BsonDocument update = json("{$mul: {zero: -2, price: NumberDecimal('1.00')}}");
+        assertEquals(0, items.updateOne(json("{}"), update).getModifiedCount());
+        assertEquals(stored, items.find().first());
+    }
+
+    @Test
     void when_an_update_has_positional_operators_or_a_pipeline_then_it_changes_the_right_values() {
         items.insertOne(json("{_id: 1, tags: ['x'], lines: [{sku: 'a', n: 1}, {sku: 'b', n: 5}, {sku: 'c', n: 9}]}"));
         items.updateOne(json("{tags: 'x', lines: {$elemMatch: {sku: 'b', n: 5}}}"), json("{$inc: {'lines.$.n': 1}}"));
