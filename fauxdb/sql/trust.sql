@@ -97,11 +97,46 @@ COMMENT ON FUNCTION fauxdb.require_trust IS 'raise an error unless the user trus
 
 /* ---------- triggers and foreign keys ---------- */
 
+CREATE OR REPLACE FUNCTION fauxdb.trigger_condition(trigger_id oid, target regclass) RETURNS text
+LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp
+SET quote_all_identifiers = off SET standard_conforming_strings = on AS $$
+DECLARE
+    definition pg_catalog.text;
+BEGIN
+    definition := pg_get_triggerdef(trigger_id);
+    RETURN substring(substr(definition, strpos(definition, target::text) + length(target::text)) FROM 'WHEN .*');
+EXCEPTION WHEN internal_error THEN
+    -- pg_get_triggerdef() waits for the lock of the table, which can then be gone.
+    IF pg_table_is_visible(target) IS NULL THEN
+        RAISE 'table was dropped by a concurrent transaction' USING ERRCODE = 'serialization_failure';
+    END IF;
+    RAISE;
+END
+$$;
+COMMENT ON FUNCTION fauxdb.trigger_condition IS
+    'the definition of a trigger from WHEN to its end, whatever the snapshot shows; null without such a clause';
+
+CREATE OR REPLACE FUNCTION fauxdb.fingerprint(condition text) RETURNS text
+LANGUAGE sql STABLE
+RETURN encode(sha256(convert_to(condition, 'UTF8')), 'hex');
+COMMENT ON FUNCTION fauxdb.fingerprint IS 'the hash with which the comment of a trigger of a unique index ends';
+
 CREATE OR REPLACE FUNCTION fauxdb.is_standard_trigger(t pg_trigger, p pg_proc) RETURNS boolean
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     options pg_catalog.jsonb;
+    expected pg_catalog.text;
 BEGIN
+    IF t.tgqual IS NOT NULL THEN
+        -- Only the owner can write the comment.
+        expected := CASE WHEN t.tgname <> 'discard_bson' THEN right(obj_description(t.oid, 'pg_trigger'), 64)
+                         ELSE fauxdb.fingerprint('WHEN (((new.bson = old.bson) AND (new.doc <> old.doc)))'
+                                                 ' EXECUTE FUNCTION fauxdb.discard_bson()') END;
+        -- A condition that has been removed since the snapshot does not run.
+        IF expected IS NULL OR fauxdb.fingerprint(fauxdb.trigger_condition(t.oid, t.tgrelid)) <> expected THEN
+            RETURN false;
+        END IF;
+    END IF;
     IF starts_with(t.tgname, '$capped_') THEN
         -- Other limits, or swapped rows, would make an insert delete documents.
         options := substr(obj_description(t.tgrelid, 'pg_class'), 8)::jsonb -> 'options';
@@ -117,45 +152,24 @@ BEGIN
     RETURN (regexp_replace(t.tgname, '^[$]keys[$][0-9a-f]{8}', '$keys'),
             CASE WHEN p.pronamespace = 'fauxdb'::regnamespace THEN p.proname::text
                  WHEN p.proname = left(t.tgname, 14) THEN 'its own' ELSE '' END,
-            t.tgtype, t.tgqual IS NOT NULL, t.tgattr::text <> '')
-        IN (('discard_bson', 'discard_bson', 19, true, true),
-            ('$changes', 'record_change', 29, false, false),
-            ('$truncate', 'record_change', 32, false, false),
-            ('$keys', 'require_multikey', 21, true, false),
-            ('$keys', 'its own', 29, false, false),
-            ('$keys$truncate', 'its own', 32, false, false),
-            ('$capped_lock', 'lock_capped', 30, false, false),
-            ('$capped_insert', 'enforce_cap', 4, false, false),
-            ('$capped_delete', 'enforce_cap', 8, false, false),
-            ('$capped_update', 'enforce_cap', 16, false, false),
-            ('$capped_truncate', 'enforce_cap', 32, false, false));
+            t.tgtype, t.tgqual IS NOT NULL, t.tgattr::text)
+        IN (('discard_bson', 'discard_bson', 19, true, '1'),
+            ('$changes', 'record_change', 29, false, ''),
+            ('$truncate', 'record_change', 32, false, ''),
+            ('$keys', 'require_multikey', 21, true, ''),
+            ('$keys', 'its own', 29, false, ''),
+            ('$keys$truncate', 'its own', 32, false, ''),
+            ('$capped_lock', 'lock_capped', 30, false, ''),
+            ('$capped_insert', 'enforce_cap', 4, false, ''),
+            ('$capped_delete', 'enforce_cap', 8, false, ''),
+            ('$capped_update', 'enforce_cap', 16, false, ''),
+            ('$capped_truncate', 'enforce_cap', 32, false, ''));
 END
 $$;
-COMMENT ON FUNCTION fauxdb.is_standard_trigger IS
-    'whether a trigger with its function has a form that FauxDB creates; this ignores the text of a condition';
+COMMENT ON FUNCTION fauxdb.is_standard_trigger IS 'whether a trigger with its function is as FauxDB creates it';
 
-CREATE OR REPLACE FUNCTION fauxdb.has_pure_condition(t pg_trigger) RETURNS boolean
-LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
-BEGIN
-    -- pg_depend omits all that is built in, such as query_to_xml(), so this reads the stored expression.
-    -- A type can have constraints, and unknown kinds of nodes could use one without a dependency.
-    RETURN t.tgqual::text !~ ('[{](?!(VAR|CONST|NULLTEST|BOOLEANTEST|RELABELTYPE|COERCEVIAIO|SUBSCRIPTINGREF|CASEWHEN'
-                              '|SQLVALUEFUNCTION|(FUNC|OP|DISTINCT|NULLIF|SCALARARRAYOP|BOOL|ARRAY|COLLATE|COALESCE'
-                              '|CASE|CASETEST)EXPR) )')
-       AND NOT EXISTS (SELECT FROM pg_depend WHERE classid = 'pg_trigger'::regclass AND objid = t.oid
-                                               AND refclassid = 'pg_type'::regclass)
-       AND NOT EXISTS (
-           SELECT FROM unnest(ARRAY(SELECT DISTINCT id[1]::oid
-                                      FROM regexp_matches(t.tgqual::text, 'funcid ([1-9][0-9]*)', 'g') id)) called
-            WHERE (SELECT provolatile = 'i' AND (pronamespace = 'pg_catalog'::regnamespace OR fauxdb.trusts(proowner))
-                          OR provolatile = 's' AND pronargs = 0 AND pronamespace = 'pg_catalog'::regnamespace
-                     FROM pg_proc WHERE oid = called) IS NOT TRUE);
-END
-$$;
-COMMENT ON FUNCTION fauxdb.has_pure_condition IS
-    'whether the WHEN clause of a trigger calls only trusted immutable functions, and those like now()';
-
--- PostgreSQL does not record who has created a trigger, and the grant can be gone. So only its contents count.
+-- PostgreSQL does not record who has created a trigger, and the grant can be gone. But only the owner can choose
+-- another mode than 'O', and CREATE OR REPLACE TRIGGER resets it. So such a mode confirms a trigger.
 CREATE OR REPLACE FUNCTION fauxdb.require_trusted_trigger(t pg_trigger) RETURNS void
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
@@ -166,86 +180,99 @@ BEGIN
     SELECT * INTO p FROM pg_proc WHERE oid = t.tgfoid;
     IF fauxdb.trusts(p.proowner) IS NOT TRUE THEN
         problem := format('runs code of role "%s"', pg_get_userbyid(p.proowner));
-    ELSIF t.tgenabled <> 'O' THEN
-        -- Only the owner can choose another mode, and CREATE OR REPLACE TRIGGER resets it.
+    ELSIF t.tgenabled <> 'O' OR fauxdb.is_standard_trigger(t, p) THEN
         RETURN;
-    ELSIF reserved OR p.pronamespace = 'fauxdb'::regnamespace OR starts_with(p.proname, '$keys$') THEN
-        problem := CASE WHEN NOT fauxdb.is_standard_trigger(t, p) THEN 'is not as FauxDB creates it' END;
-    ELSIF t.tgnargs > 0 THEN
-        problem := 'has arguments that another role could have chosen';
+    ELSE
+        problem := CASE WHEN reserved THEN 'is not as FauxDB creates it' ELSE 'is not confirmed by the owner' END;
     END IF;
-    IF problem IS NULL AND t.tgqual IS NOT NULL THEN
-        problem := CASE WHEN NOT fauxdb.has_pure_condition(t) THEN 'could run code of another role in WHEN' END;
-    END IF;
-    IF problem IS NOT NULL THEN
-        RAISE 'trigger % on % %', quote_ident(t.tgname), t.tgrelid::regclass, problem
-            USING ERRCODE = 'insufficient_privilege', HINT = CASE
-                WHEN strpos(t.tgrelid::regclass::text, '"$keys$') > 0 OR reserved AND starts_with(p.proname, '$keys$')
-                THEN 'Drop the unique indexes of the collection, and create them again.'
-                WHEN reserved
-                THEN 'Copy the documents to a new collection, create its indexes, and rename it with dropTarget.'
-                ELSE format('Run DROP TRIGGER %I ON %s. If you wrote this trigger, create it again from your own'
-                            ' source, with a function that you own, and then use ENABLE ALWAYS TRIGGER.',
-                            t.tgname, t.tgrelid::regclass) END;
-    END IF;
+    RAISE 'trigger % on % %', quote_ident(t.tgname), t.tgrelid::regclass, problem
+        USING ERRCODE = 'insufficient_privilege', HINT = CASE
+            WHEN strpos(t.tgrelid::regclass::text, '"$keys$') > 0 OR starts_with(t.tgname, '$keys$') AND EXISTS (
+                 SELECT FROM pg_index WHERE indrelid = t.tgrelid
+                                        AND strpos(indexrelid::regclass::text, substr(t.tgname, 6, 9)) > 0)
+            THEN 'Drop the unique indexes of the collection, and create them again.'
+            WHEN reserved
+            THEN 'Copy the documents to a new collection, create its indexes, and rename it with dropTarget.'
+            ELSE format('Run DROP TRIGGER %1$I ON %2$s. If you wrote this trigger, create it again from your own'
+                        ' source, with a function that you own. Confirm it in the same transaction with'
+                        ' ALTER TABLE %2$s ENABLE ALWAYS TRIGGER %1$I.', t.tgname, t.tgrelid::regclass) END;
 END
 $$;
 COMMENT ON FUNCTION fauxdb.require_trusted_trigger IS
-    'raise an error if a trigger could run code of a role that the user does not trust';
+    'raise an error unless a trigger has a trusted function, and is either standard or confirmed';
 
 CREATE OR REPLACE FUNCTION fauxdb.require_trusted_triggers(target regclass) RETURNS void
 LANGUAGE plpgsql STABLE SET search_path = pg_catalog, pg_temp AS $$
 DECLARE
     changed pg_catalog.oid[] := ARRAY[target];
-    done int := 0;
-    c pg_catalog.pg_class;
+    latest pg_catalog.oid[] := changed;
+    reached pg_catalog.oid[];
+    confirmed boolean;
     t pg_catalog.pg_trigger;
     other pg_catalog.record;
 BEGIN
-    -- A write also changes the children of a table, and the tables whose foreign keys have an action.
-    WHILE done < cardinality(changed) LOOP
-        done := done + 1;
-        SELECT * INTO c FROM pg_class WHERE oid = changed[done];
-        IF FOUND AND fauxdb.trusts(c.relowner) IS NOT TRUE THEN
-            RAISE 'a write could run code of role "%", who owns the table %',
-                    pg_get_userbyid(c.relowner), c.oid::regclass
-                USING ERRCODE = 'insufficient_privilege', HINT = 'Ask an administrator to remove that table.';
-        END IF;
-        FOR t IN SELECT * FROM pg_trigger WHERE tgrelid = c.oid AND tgenabled <> 'D' LOOP
-            IF NOT t.tgisinternal THEN
-                PERFORM fauxdb.require_trusted_trigger(t);
-                CONTINUE;
+    -- A write also changes the children of a table, the tables whose foreign keys have an action, and the tables to
+    -- which its triggers write. These can be hundreds, so each round examines equal owners and triggers only once.
+    WHILE latest <> '{}' LOOP
+        FOR other IN SELECT DISTINCT ON (relowner) oid, relowner FROM pg_class WHERE oid = ANY (latest) LOOP
+            IF fauxdb.trusts(other.relowner) IS NOT TRUE THEN
+                RAISE 'a write could run code of role "%", who owns the table %',
+                        pg_get_userbyid(other.relowner), other.oid::regclass
+                    USING ERRCODE = 'insufficient_privilege', HINT = 'Ask an administrator to remove that table.';
             END IF;
-            SELECT conname, conrelid, relowner, confdeltype NOT IN ('a', 'r') OR confupdtype NOT IN ('a', 'r') AS acts
-              INTO other FROM pg_constraint k JOIN pg_class r ON r.oid = conrelid
-             WHERE k.oid = t.tgconstraint AND confrelid = c.oid;
+        END LOOP;
+        confirmed := false;
+        FOR t IN SELECT DISTINCT ON (tgname, tgfoid, tgtype, tgenabled, tgattr::text, tgqual::text,
+                                     CASE WHEN tgnargs > 0 THEN tgrelid END) *
+                   FROM pg_trigger WHERE tgrelid = ANY (latest) AND tgenabled <> 'D' AND NOT tgisinternal LOOP
+            PERFORM fauxdb.require_trusted_trigger(t);
+            confirmed := confirmed OR t.tgenabled = 'A';
+        END LOOP;
+        reached := ARRAY(SELECT inhrelid FROM pg_inherits WHERE inhparent = ANY (latest));
+        FOR other IN SELECT conname, conrelid, confrelid, relowner,
+                            confdeltype NOT IN ('a', 'r') OR confupdtype NOT IN ('a', 'r') AS acts
+                       FROM pg_trigger g JOIN pg_constraint k ON k.oid = tgconstraint AND confrelid = tgrelid
+                       JOIN pg_class r ON r.oid = conrelid
+                      WHERE tgrelid = ANY (latest) AND tgenabled <> 'D' AND tgisinternal LOOP
             -- Even without an action, PostgreSQL plans a query on that table in the session of the writer.
-            IF FOUND AND fauxdb.trusts(other.relowner) IS NOT TRUE THEN
-                RAISE 'a foreign key to % could run code of role "%"', c.oid::regclass, pg_get_userbyid(other.relowner)
+            IF fauxdb.trusts(other.relowner) IS NOT TRUE THEN
+                RAISE 'a foreign key to % could run code of role "%"',
+                        other.confrelid::regclass, pg_get_userbyid(other.relowner)
                     USING ERRCODE = 'insufficient_privilege', HINT = format(
                         'Ask that role or an administrator to run ALTER TABLE %s DROP CONSTRAINT %I.',
                         other.conrelid::regclass, other.conname);
-            ELSIF other.acts AND other.conrelid <> ALL (changed) THEN
-                changed := changed || other.conrelid;
+            ELSIF other.acts THEN
+                reached := reached || other.conrelid;
             END IF;
         END LOOP;
-        IF c.relhassubclass THEN
-            changed := changed || ARRAY(SELECT inhrelid FROM pg_inherits
-                                         WHERE inhparent = c.oid AND inhrelid <> ALL (changed));
+        IF confirmed THEN
+            -- No catalog shows where a function writes. This assumes the schemas and owners of it and of its table.
+            FOR other IN SELECT DISTINCT relnamespace, relowner, pronamespace, proowner
+                           FROM pg_trigger JOIN pg_class r ON r.oid = tgrelid JOIN pg_proc p ON p.oid = tgfoid
+                          WHERE tgrelid = ANY (latest) AND tgenabled = 'A' AND NOT starts_with(proname, '$keys$')
+                            AND pronamespace NOT IN ('pg_catalog'::regnamespace, 'fauxdb'::regnamespace) LOOP
+                reached := reached || ARRAY(
+                    SELECT oid FROM pg_class
+                     WHERE relnamespace IN (other.relnamespace, other.pronamespace)
+                       AND relowner IN (other.relowner, other.proowner) AND relkind IN ('r', 'p', 'v'));
+            END LOOP;
         END IF;
+        latest := ARRAY(SELECT unnest(reached) EXCEPT SELECT unnest(changed));
+        changed := changed || latest;
     END LOOP;
     -- The check has no lock on these tables, and a new trigger on them does not repeat it.
-    FOR i IN 2 .. cardinality(changed) LOOP
-        SELECT CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role INTO other
-          FROM (SELECT relacl FROM pg_class WHERE oid = changed[i]
-                UNION ALL SELECT attacl FROM pg_attribute WHERE attrelid = changed[i]) a(acl), aclexplode(acl)
-         WHERE privilege_type IN ('TRIGGER', 'REFERENCES') AND fauxdb.trusts(grantee) IS NOT TRUE;
-        IF FOUND THEN
+    FOR other IN SELECT grantee, CASE grantee WHEN 0 THEN 'PUBLIC' ELSE grantee::regrole::text END AS role,
+                        array_agg(DISTINCT relation::regclass::text) AS tables
+                   FROM (SELECT oid, relacl FROM pg_class WHERE oid = ANY (changed[2:])
+                         UNION ALL SELECT attrelid, attacl FROM pg_attribute
+                                    WHERE attrelid = ANY (changed[2:])) a(relation, acl), aclexplode(acl)
+                  WHERE privilege_type IN ('TRIGGER', 'REFERENCES') GROUP BY grantee LOOP
+        IF fauxdb.trusts(other.grantee) IS NOT TRUE THEN
             -- The lock in the hint waits for a trigger that is not committed yet.
-            RAISE 'a write to % also changes %, to which % can add code', target, changed[i]::regclass, other.role
+            RAISE 'a write to % can also change %, to which % can add code', target, other.tables[1], other.role
                 USING ERRCODE = 'insufficient_privilege', HINT = format(
                     'Run BEGIN; LOCK TABLE %1$s; REVOKE TRIGGER, REFERENCES ON %1$s FROM %2$s; COMMIT.',
-                    changed[i]::regclass, other.role);
+                    array_to_string(other.tables[:50], ', '), other.role);
         END IF;
     END LOOP;
 END
@@ -276,10 +303,15 @@ BEGIN
     -- The write takes this lock only later. It keeps new triggers away until the transaction ends.
     EXECUTE format('LOCK TABLE ONLY %s IN ROW EXCLUSIVE MODE', target);
     PERFORM fauxdb.require_trusted_triggers(target);
+    IF current_setting('transaction_isolation') = 'read committed' THEN
+        RETURN true;
+    END IF;
     -- A trigger also fires if the snapshot does not show it. TriggerChecks.java lists the tables that it has compared.
-    IF current_setting('transaction_isolation') <> 'read committed'
-       AND target::oid::text <> ALL (string_to_array(coalesce(current_setting('fauxdb.compared', true), ''), ' '))
-       AND fauxdb.can_hide_triggers(target) THEN
+    -- Any session can set that list, so it does not count in a function that runs as another role.
+    IF target::oid::text = ANY (string_to_array(current_setting('fauxdb.compared', true), ' '))
+       AND pg_get_userbyid(fauxdb.caller()) = current_user THEN
+        RETURN true;
+    ELSIF fauxdb.can_hide_triggers(target) THEN
         RAISE 'table % can have changed since the start of the transaction', target
             USING ERRCODE = 'serialization_failure', HINT =
                 'Retry the transaction. If the error persists, drop the unique indexes and create them again.';

@@ -119,9 +119,17 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
         work.run("CREATE TRIGGER " + Sql.identifier(name()) + " AFTER INSERT OR UPDATE ON " + namespace.sql()
                 + " FOR EACH ROW WHEN (" + index.hasArray("NEW.doc") + ") EXECUTE FUNCTION fauxdb.require_multikey("
                 + Sql.literal(part) + ")");
-        // For fauxdb.allow_arrays(). Only the owner can write this comment.
+        String fingerprint = work.query(
+                        Sql.of(
+                                "SELECT fauxdb.fingerprint(fauxdb.trigger_condition(oid, tgrelid)) FROM pg_trigger"
+                                        + " WHERE tgrelid = ?::regclass AND tgname = ?::name",
+                                namespace.sql(),
+                                name()),
+                        row -> row.getString(1))
+                .get(0);
+        // For fauxdb.allow_arrays() and fauxdb.is_standard_trigger(). Only the owner can write this comment.
         work.run("COMMENT ON TRIGGER " + Sql.identifier(name()) + " ON " + namespace.sql() + " IS "
-                + Sql.literal(script()));
+                + Sql.literal(script() + "-- " + fingerprint));
         if (work.exists("SELECT WHERE current_setting('transaction_isolation') = 'read committed'")) {
             withoutRowSecurity(() -> {
                 if (work.exists("SELECT FROM " + namespace.sql() + " WHERE " + index.hasArray("doc") + " LIMIT 1")) {

@@ -135,7 +135,8 @@ class ConcurrencyTest extends WithUsers {
         asEvil("""
             CREATE FUNCTION EVIL.log() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN
               RAISE LOG 'attempt of %: % %', 'EVIL', TG_OP, current_setting('lock_timeout'); BODY; RETURN NULL; END $$;
-            CREATE TRIGGER log BEFORE UPDATE OR DELETE ON EVIL.c EXECUTE FUNCTION EVIL.log()
+            CREATE TRIGGER log BEFORE UPDATE OR DELETE ON EVIL.c EXECUTE FUNCTION EVIL.log();
+            ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER log
             """.replace("BODY", body));
     }
 
@@ -241,7 +242,8 @@ class ConcurrencyTest extends WithUsers {
                 PERFORM pg_sleep(0.1);
               END LOOP;
               RETURN NULL; END $$;
-            CREATE TRIGGER hang AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.hang()
+            CREATE TRIGGER hang AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.hang();
+            ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER hang
             """);
         List<CompletableFuture<Void>> batches = new ArrayList<>();
         try (Connection holder = POSTGRES.begin("SELECT pg_advisory_xact_lock(1)")) {
@@ -267,7 +269,8 @@ class ConcurrencyTest extends WithUsers {
             CREATE SEQUENCE EVIL.calls;
             CREATE FUNCTION EVIL.cancel() RETURNS trigger LANGUAGE plpgsql AS $$
               BEGIN IF nextval('EVIL.calls') % 2 = 1 THEN RAISE query_canceled; END IF; RETURN NULL; END $$;
-            CREATE TRIGGER cancel AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.cancel()
+            CREATE TRIGGER cancel AFTER UPDATE ON EVIL.c FOR EACH ROW EXECUTE FUNCTION EVIL.cancel();
+            ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER cancel
             """);
         IntStream.range(0, 3).forEach(number -> write(own, number));
         assertEquals(documents("{_id: 0, n: 3}"), all(own.find()));
@@ -294,6 +297,7 @@ class ConcurrencyTest extends WithUsers {
                         + ".c'::regclass")
                 .get(0);
         asAdministrator("COMMENT ON TRIGGER \"" + trigger + "\" ON EVIL.c IS 'BEGIN PERFORM pg_sleep(300); END';"
+                + " ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER \"" + trigger + "\";"
                 + " CREATE ROLE EVIL_owner; GRANT EVIL_owner TO EVIL; ALTER TABLE EVIL.c OWNER TO EVIL_owner;"
                 + " SELECT fauxdb.trust('EVIL_owner', 'EVIL')");
         // This cursor keeps one of the four connections of the user, also after the change.

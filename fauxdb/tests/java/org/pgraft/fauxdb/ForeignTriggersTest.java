@@ -137,6 +137,7 @@ class ForeignTriggersTest extends WithUsers {
                 FOREIGN_KEY,
                 "CREATE CONSTRAINT TRIGGER \"x\"\"; y\" AFTER DELETE ON VICTIM.c INITIALLY DEFERRED FOR EACH ROW"
                         + " EXECUTE FUNCTION EVIL.trap()",
+                attach + "EXECUTE FUNCTION VICTIM.audit()",
                 attach + "EXECUTE FUNCTION VICTIM.audit('SELECT EVIL.test()')",
                 attach + "WHEN (EVIL.test()) EXECUTE FUNCTION VICTIM.audit()",
                 attach + "WHEN (OLD.key::EVIL.checked IS NULL) EXECUTE FUNCTION VICTIM.audit()",
@@ -164,6 +165,10 @@ class ForeignTriggersTest extends WithUsers {
                 "discard_bson BEFORE INSERT ON VICTIM.log EXECUTE FUNCTION EVIL.trap()",
                 "discard_bson BEFORE UPDATE OF doc ON VICTIM.log FOR EACH ROW WHEN (EVIL.test())"
                         + " EXECUTE FUNCTION fauxdb.discard_bson()",
+                "discard_bson BEFORE UPDATE OF doc ON VICTIM.log FOR EACH ROW WHEN (false)"
+                        + " EXECUTE FUNCTION fauxdb.discard_bson()",
+                "discard_bson BEFORE UPDATE OF bson ON VICTIM.log FOR EACH ROW"
+                        + " WHEN (NEW.bson = OLD.bson AND NEW.doc <> OLD.doc) EXECUTE FUNCTION fauxdb.discard_bson()",
                 "\"$changes\" AFTER INSERT ON VICTIM.log EXECUTE FUNCTION VICTIM.audit()",
                 "\"$capped_lock\" BEFORE INSERT ON VICTIM.log FOR EACH ROW EXECUTE FUNCTION fauxdb.lock_capped()",
                 "\"$capped_insert\" AFTER INSERT ON VICTIM.log REFERENCING NEW TABLE AS added"
@@ -183,14 +188,11 @@ class ForeignTriggersTest extends WithUsers {
     }
 
     @Test
-    void when_the_owner_has_its_own_triggers_then_they_run_until_a_grantee_replaces_one() {
+    void when_the_owner_confirms_its_trigger_then_it_runs_until_a_grantee_replaces_it() {
         grantAll();
         String withArgument = "CREATE OR REPLACE TRIGGER own AFTER DELETE ON VICTIM.c EXECUTE FUNCTION VICTIM.audit";
         asVictim("""
             CREATE TABLE VICTIM.deletes ();
-            CREATE TRIGGER plain BEFORE UPDATE ON VICTIM.c FOR EACH ROW
-              WHEN (OLD.doc IS DISTINCT FROM NEW.doc AND (NEW.doc ->> 'n')::int IN (1, 2) AND pg_trigger_depth() = 0)
-              EXECUTE FUNCTION VICTIM.audit();
             %s('INSERT INTO VICTIM.deletes DEFAULT VALUES');
             ALTER TABLE VICTIM.c ENABLE ALWAYS TRIGGER own
             """.formatted(withArgument));
@@ -201,11 +203,28 @@ class ForeignTriggersTest extends WithUsers {
         assertRefused(this::delete);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"1", "[1]"})
+    void when_a_grantee_narrows_the_trigger_of_a_unique_index_then_no_duplicate_is_stored(String value) {
+        secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+        secrets.insertOne(json("{a: " + value + "}"));
+        grantAll();
+        String name = POSTGRES.sql("SELECT quote_ident(min(tgname)) FROM pg_trigger WHERE tgname LIKE '$keys%'"
+                        + " AND tgrelid = '" + victim + ".c'::regclass")
+                .get(0);
+        asEvil("CREATE OR REPLACE TRIGGER " + name + " AFTER INSERT OR UPDATE ON VICTIM.c FOR EACH ROW WHEN (false)"
+                + " EXECUTE FUNCTION fauxdb.require_multikey('')");
+        assertTrue(assertRefused(() -> secrets.insertOne(json("{a: [1, 2]}"))).contains("Drop the unique indexes"));
+        secrets.dropIndex("a_1");
+        secrets.createIndex(json("{a: 1}"), new IndexOptions().unique(true));
+        assertEquals(11000, code(() -> secrets.insertOne(json("{a: [1, 2]}"))));
+    }
+
     @Test
     void when_trust_in_the_author_of_a_trigger_ends_then_prepared_writes_fail() {
         grantAll();
         asEvil(TRIGGER);
-        asVictim("SELECT fauxdb.trust('EVIL')");
+        asVictim("SELECT fauxdb.trust('EVIL'); ALTER TABLE VICTIM.c ENABLE ALWAYS TRIGGER trap");
         for (int i = 0; i < 5; i++) {
             secrets.insertOne(json("{}"));
         }
@@ -267,7 +286,7 @@ class ForeignTriggersTest extends WithUsers {
     @Test
     void when_a_trigger_is_replaced_after_a_snapshot_then_its_transaction_fails() {
         grantAll();
-        asVictim(TRIGGER.replace("EVIL.trap", "VICTIM.audit"));
+        asVictim(TRIGGER.replace("EVIL.trap", "VICTIM.audit") + "; ALTER TABLE VICTIM.c ENABLE ALWAYS TRIGGER trap");
         try (ClientSession session = takeSnapshot()) {
             asEvil(TRIGGER.replace("CREATE", "CREATE OR REPLACE"));
             assertConflict(session);
@@ -318,6 +337,20 @@ class ForeignTriggersTest extends WithUsers {
     }
 
     @Test
+    void when_a_grantee_hides_its_trigger_on_a_key_table_with_a_snapshot_then_its_write_fails() throws SQLException {
+        String trigger = createKeyTable();
+        try (Connection attacker = beginAsEvil("SET TRANSACTION ISOLATION LEVEL REPEATABLE READ;"
+                        + " SELECT set_config('fauxdb.compared', string_agg(oid::text, ' '), true) FROM pg_class");
+                Statement statement = attacker.createStatement()) {
+            asEvil(trigger);
+            String insert = "INSERT INTO " + victim + ".c VALUES ('{\"_id\": 9, \"a\": 9}')";
+            SQLException error = assertThrows(SQLException.class, () -> statement.execute(insert));
+            assertEquals("40001", error.getSQLState());
+        }
+        assertFalse(trapHasRun());
+    }
+
+    @Test
     void when_documents_expire_then_they_stay_while_a_foreign_trigger_exists() {
         grantAll();
         secrets.insertOne(json("{at: {$date: 0}}"));
@@ -340,6 +373,25 @@ class ForeignTriggersTest extends WithUsers {
         grantAll();
         asEvil(TRIGGER.replace("VICTIM.c", "VICTIM.lines"));
         asVictim("REVOKE ALL ON ALL TABLES IN SCHEMA VICTIM FROM EVIL");
+        follow(assertRefused(this::delete));
+        delete();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"VICTIM", "VICTIM_audit"})
+    void when_a_trigger_of_the_owner_writes_to_a_table_then_its_grant_and_its_triggers_count(String schema) {
+        asVictim("""
+            CREATE SCHEMA VICTIM_audit;
+            GRANT USAGE ON SCHEMA VICTIM_audit TO EVIL;
+            CREATE TABLE %1$s.log ();
+            CREATE FUNCTION VICTIM_audit.log() RETURNS trigger LANGUAGE plpgsql AS $$
+              BEGIN INSERT INTO %1$s.log DEFAULT VALUES; RETURN NULL; END $$;
+            CREATE TRIGGER own AFTER DELETE ON VICTIM.c EXECUTE FUNCTION VICTIM_audit.log();
+            ALTER TABLE VICTIM.c ENABLE ALWAYS TRIGGER own;
+            GRANT ALL ON ALL TABLES IN SCHEMA VICTIM, VICTIM_audit TO EVIL
+            """.formatted(schema));
+        asEvil(TRIGGER.replace("VICTIM.c", schema + ".log"));
+        follow(assertRefused(this::delete));
         follow(assertRefused(this::delete));
         delete();
     }

@@ -61,7 +61,8 @@ final class GroupsTest extends WithServer {
             RETURN NULL;
         END $$;
         CREATE TRIGGER early BEFORE INSERT ON %1$s EXECUTE FUNCTION %1$s();
-        CREATE CONSTRAINT TRIGGER late AFTER INSERT ON %1$s DEFERRABLE FOR EACH ROW EXECUTE FUNCTION %1$s()
+        CREATE CONSTRAINT TRIGGER late AFTER INSERT ON %1$s DEFERRABLE FOR EACH ROW EXECUTE FUNCTION %1$s();
+        ALTER TABLE %1$s ENABLE ALWAYS TRIGGER early, ENABLE ALWAYS TRIGGER late
         """.formatted(table, body));
     }
 

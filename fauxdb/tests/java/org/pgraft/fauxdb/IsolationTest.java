@@ -66,7 +66,8 @@ class IsolationTest extends WithUsers {
                   RETURN NULL;
                 END $$;
                 CREATE CONSTRAINT TRIGGER trap AFTER DELETE ON EVIL.c INITIALLY DEFERRED
-                  FOR EACH ROW EXECUTE FUNCTION EVIL.trap()
+                  FOR EACH ROW EXECUTE FUNCTION EVIL.trap();
+                ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER trap
                 """);
         own.insertOne(json("{at: [{$date: 0}]}"));
         Programs.await("the document has expired", () -> own.countDocuments() == 0);
@@ -130,7 +131,8 @@ class IsolationTest extends WithUsers {
     private void beforeEachInsert(String statement) {
         asEvil("CREATE OR REPLACE FUNCTION EVIL.trap() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + statement
                 + "; RETURN NULL; END $$;"
-                + " CREATE OR REPLACE TRIGGER trap BEFORE INSERT ON EVIL.c EXECUTE FUNCTION EVIL.trap()");
+                + " CREATE OR REPLACE TRIGGER trap BEFORE INSERT ON EVIL.c EXECUTE FUNCTION EVIL.trap();"
+                + " ALTER TABLE EVIL.c ENABLE ALWAYS TRIGGER trap");
     }
 
     @Test

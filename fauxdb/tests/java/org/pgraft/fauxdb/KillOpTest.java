@@ -134,7 +134,8 @@ final class KillOpTest extends WithSlowCommands {
         // This makes the first statement long enough for a part.
         POSTGRES.sql("CREATE FUNCTION " + table + "() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN"
                 + " PERFORM pg_sleep(0.06); RETURN NULL; END $$;"
-                + " CREATE TRIGGER slow AFTER UPDATE ON " + table + " EXECUTE FUNCTION " + table + "()");
+                + " CREATE TRIGGER slow AFTER UPDATE ON " + table + " EXECUTE FUNCTION " + table + "();"
+                + " ALTER TABLE " + table + " ENABLE ALWAYS TRIGGER slow");
         Socket computes = start("{update: 'items', updates: [{q: {_id: 0}, u: {$inc: {n: 1}}},"
                 + " {q: {}, u: [{$set: {x: " + ENDLESS + "}}], multi: true}]}");
         Programs.await("a part has committed", () -> items.countDocuments(json("{n: 2}")) == 1);

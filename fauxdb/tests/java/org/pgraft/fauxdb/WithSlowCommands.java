@@ -82,7 +82,8 @@ abstract class WithSlowCommands extends WithUsers {
     void closeGateForCommits() {
         POSTGRES.sql("CREATE FUNCTION " + gate + "_trigger() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM "
                 + gate + "(); RETURN NULL; END $$; CREATE CONSTRAINT TRIGGER slow AFTER INSERT ON " + table
-                + " INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION " + gate + "_trigger()");
+                + " INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION " + gate + "_trigger();"
+                + " ALTER TABLE " + table + " ENABLE ALWAYS TRIGGER slow");
     }
 
     void openGate() {

@@ -112,7 +112,8 @@ final class WriteConcernTest {
 
         // This trigger ends the part after the first statement.
         POSTGRES.sql("CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN PERFORM pg_sleep(0.06);"
-                + " RETURN NULL; END $$; CREATE TRIGGER slow AFTER DELETE ON shop.copy EXECUTE FUNCTION slow()");
+                + " RETURN NULL; END $$; CREATE TRIGGER slow AFTER DELETE ON shop.copy EXECUTE FUNCTION slow();"
+                + " ALTER TABLE shop.copy ENABLE ALWAYS TRIGGER slow");
         Document parts = shop.runCommand(Document.parse("{delete: 'copy', deletes: [{q: {}, limit: 0},"
                 + " {q: {}, limit: 0}], writeConcern: {w: 2, wtimeout: 300}}"));
         assertEquals(2, parts.get("n"));

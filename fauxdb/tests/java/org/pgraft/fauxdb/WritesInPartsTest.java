@@ -78,7 +78,8 @@ class WritesInPartsTest extends WithServer {
     private void onUpdate(String body) {
         POSTGRES.sql("CREATE FUNCTION " + table + "() RETURNS trigger LANGUAGE plpgsql SECURITY DEFINER AS $$ BEGIN "
                 + body + "; RETURN NULL; END $$; CREATE TRIGGER test AFTER UPDATE ON " + table
-                + " FOR EACH ROW EXECUTE FUNCTION " + table + "()");
+                + " FOR EACH ROW EXECUTE FUNCTION " + table + "(); ALTER TABLE " + table
+                + " ENABLE ALWAYS TRIGGER test");
     }
 
     @Test

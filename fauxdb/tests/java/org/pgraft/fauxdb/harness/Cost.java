@@ -37,7 +37,8 @@ public record Cost(long results, long rows, long buffers, long calls, long searc
             RETURN NEW;
         END
         $$;
-        CREATE TRIGGER read_counters BEFORE INSERT ON %1$s.meter FOR EACH ROW EXECUTE FUNCTION %1$s.read_counters()
+        CREATE TRIGGER read_counters BEFORE INSERT ON %1$s.meter FOR EACH ROW EXECUTE FUNCTION %1$s.read_counters();
+        ALTER TABLE %1$s.meter ENABLE ALWAYS TRIGGER read_counters
         """;
 
     /** Prepares a database for {@link #of}. */

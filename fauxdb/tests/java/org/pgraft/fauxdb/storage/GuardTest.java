@@ -73,6 +73,24 @@ class GuardTest extends WithServer {
     }
 
     @Test
+    void when_a_table_is_dropped_during_its_check_then_the_error_allows_a_retry() throws SQLException {
+        try (Connection first = POSTGRES.connect();
+                Connection second = POSTGRES.connect();
+                Statement writer = first.createStatement();
+                Statement dropper = second.createStatement()) {
+            dropper.execute("BEGIN; DROP TABLE " + table);
+            CompletableFuture<String> state = CompletableFuture.supplyAsync(
+                    () -> state(writer, "SET ROLE fauxdb; SELECT fauxdb.require_trusted_triggers('" + table + "')"));
+            Programs.await(
+                    "the check waits",
+                    () -> !POSTGRES.sql("SELECT pid FROM pg_locks WHERE NOT granted")
+                            .isEmpty());
+            dropper.execute("COMMIT");
+            assertEquals("40001", state.join());
+        }
+    }
+
+    @Test
     void when_a_write_is_prepared_then_its_executions_call_no_check() {
         String calls = "SELECT sum(calls) FROM pg_stat_xact_user_functions WHERE funcname = 'require_writable'";
         POSTGRES.sql("""
