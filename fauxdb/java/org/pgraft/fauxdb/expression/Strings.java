@@ -47,7 +47,10 @@ final class Strings {
     /** No string is longer than an int can count. As in MongoDB, a decimal beyond a long counts as negative. */
     private static Object whole(Object number) {
         Long whole = Numbers.round(number, number instanceof Double ? RoundingMode.DOWN : RoundingMode.HALF_EVEN);
-        return whole != null ? (Object) (int) whole.doubleValue() : number instanceof Decimal128 ? (Object) (-1) : number;
+        if (whole != null) {
+            return (int) whole.doubleValue();
+        }
+        return number instanceof Decimal128 ? Integer.valueOf(-1) : number;
     }
 
     static String substring(boolean codePoints, List<Object> values) {
