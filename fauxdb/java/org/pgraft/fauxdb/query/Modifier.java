@@ -73,7 +73,11 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         if (operator.equals("$push")) {
             Push.apply(new ArrayList<>(), operand);
         } else if (operator.equals("$pop") && !Values.equal(operand, 1) && !Values.equal(operand, -1)) {
-            throw Code.FailedToParse.error("$pop expects 1 or -1 for the field " + name);
+            Object found = operand instanceof String text ? '"' + text + '"' : operand;
+            throw Code.FailedToParse.error(
+                    operand instanceof Number
+                            ? "$pop expects 1 or -1, found: " + found
+                            : "Expected a number in: " + name + ": " + found);
         } else if (operator.equals("$bit")) {
             Document steps =
                     Fields.of(operator, operand).allow(Set.of("and", "or", "xor")).document();

@@ -2,8 +2,10 @@ package org.pgraft.fauxdb;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.MongoWriteException;
 import com.mongodb.client.ClientSession;
 import com.mongodb.client.MongoClient;
 import com.mongodb.client.MongoClients;
@@ -38,6 +40,12 @@ final class DriverExpectationsTest extends WithServer {
         return database.runCommand(json(command), BsonDocument.class);
     }
 
+    private String errorOfUpdate(String update) {
+        return assertThrows(MongoWriteException.class, () -> items.updateOne(json("{}"), json(update)))
+                .getError()
+                .getMessage();
+    }
+
     private static List<Integer> ids(MongoIterable<BsonDocument> result) {
         return all(result.map(document -> document.getInt32("_id").getValue()));
     }
@@ -54,6 +62,13 @@ final class DriverExpectationsTest extends WithServer {
     void when_a_field_starts_with_a_dollar_then_an_upsert_can_create_it() {
         items.updateOne(json("{_id: 1}"), json("{$set: {$price: 2}}"), new UpdateOptions().upsert(true));
         assertEquals(documents("{_id: 1, $price: 2}"), all(items.find()));
+    }
+
+    @Test
+    void when_the_operand_of_pop_is_invalid_then_the_error_has_the_text_of_mongodb() {
+        assertEquals("Expected a number in: a.b: null", errorOfUpdate("{$pop: {'a.b': null}}"));
+        assertEquals("Expected a number in: a.b: \"x\"", errorOfUpdate("{$pop: {'a.b': 'x'}}"));
+        assertEquals("$pop expects 1 or -1, found: 2", errorOfUpdate("{$pop: {'a.b': 2}}"));
     }
 
     @Test
