@@ -115,7 +115,7 @@ record GroupEnds(
                 .filter(part -> !part.equals(values))
                 .toList());
         Sql plain = Sql.concat(
-                " FROM " + table() + " WHERE ",
+                " FROM " + table() + " AS documents WHERE ",
                 new FilterSql(shapes, collection).translate(rest).sql(),
                 noArrays + " AND " + key());
         parts.add(firstOfEach(plain, order));

@@ -189,7 +189,7 @@ final class Search implements QuerySql {
                 "(SELECT key, xmin AS version, doc, bson",
                 metadata() == Metadata.POSITION ? ", " + Capped.POSITION : "",
                 metadata() == Metadata.DISTANCE ? metadataColumn() : "",
-                " FROM " + collection.namespace().sql() + " WHERE ",
+                " FROM " + collection.namespace().sql() + " AS documents WHERE ",
                 condition.sql(),
                 searches(collection, query.filter()) ? " OFFSET 0" : "",
                 ") AS found");

@@ -17,7 +17,7 @@ record Subset(Work work, Definition collection) {
           SELECT '' COLLATE "C", NULL::tid
           UNION ALL
           SELECT next.* FROM found,
-            LATERAL (SELECT %2$s, ctid FROM %1$s WHERE %2$s > found.value ORDER BY 1 LIMIT 1) next)
+            LATERAL (SELECT %2$s, ctid FROM %1$s AS documents WHERE %2$s > found.value ORDER BY 1 LIMIT 1) next)
         SELECT place FROM found
         """;
 

@@ -181,6 +181,18 @@ class IndexUseTest extends WithServer {
                 1, all(items.find(json("{name: /^ab/i, $and: " + many + "}"))).size());
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"previous", "found", "ring"})
+    void when_a_collection_has_the_name_of_a_subquery_then_its_indexes_work(String name) {
+        MongoCollection<BsonDocument> places = database.getCollection(name, BsonDocument.class);
+        List<BsonDocument> stored = documents("{_id: 1, kind: 2, at: [3, 4]}");
+        places.insertMany(stored);
+        documents("{kind: 1}", "{at: '2d'}").forEach(places::createIndex);
+        assertEquals(documents("{_id: 2}"), all(places.aggregate(pipeline("{$group: {_id: '$kind'}}"))));
+        assertEquals(List.of(2), all(places.distinct("kind", Integer.class)));
+        assertEquals(stored, all(places.find(json("{at: {$near: [0, 0]}}"))));
+    }
+
     @Test
     void when_a_sample_is_small_then_it_has_different_documents_from_the_whole_collection() {
         List<Integer> ids = all(SHOP.getCollection("orders")
