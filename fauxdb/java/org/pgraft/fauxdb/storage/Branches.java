@@ -31,9 +31,6 @@ final class Branches {
     /** Each alternative repeats the conditions of the earlier ones. */
     private static final int MAX_ALTERNATIVES = 4;
 
-    /** A longer condition is not repeated for alternatives or for a {@link Probe}. */
-    private static final int MAX_REPEATED_TEXT = 10_000;
-
     private final Definition collection;
     private final Query query;
     private final Restrictions filter;
@@ -127,7 +124,7 @@ final class Branches {
      */
     List<Branches> byAlternatives() {
         List<Filter> conjuncts = query.filter().conjuncts();
-        if (isSorted() || !indexed || !splits.isEmpty() || !isShort(splits.size())) {
+        if (isSorted() || !indexed || !splits.isEmpty() || !conditions.get(0).isShort()) {
             return List.of(this);
         }
         for (int i = 0; i < conjuncts.size(); i++) {
@@ -145,6 +142,10 @@ final class Branches {
                             collection,
                             new Query(new Filter.And(chosen), query.sort(), query.skip(), query.limit()),
                             excluded);
+                    if (!part.conditions.stream().allMatch(FilterSql.Condition::isShort)) {
+                        // Its scans could find fewer documents than the later alternatives would leave out.
+                        return List.of(this);
+                    }
                     parts.add(part);
                     // These are the very conditions of its branches, so it does not matter whether they are exact.
                     List<Sql> found = part.conditions.stream()
@@ -175,10 +176,6 @@ final class Branches {
         return query.skip() <= MAX_PAGE && query.limit() <= MAX_PAGE;
     }
 
-    private boolean isShort(int branch) {
-        return conditions.get(branch).sql().text().length() <= MAX_REPEATED_TEXT;
-    }
-
     private Map<Path, Shape> shapes(int branch) {
         Map<Path, Shape> shapes = new HashMap<>();
         for (int i = 0; i <= branch && i < splits.size(); i++) {
@@ -202,7 +199,7 @@ final class Branches {
         if (!indexed && !filter.values().containsKey(Path.ID)) {
             wanted.conjuncts().forEach(part -> Gaps.of(part, collection).ifPresent(parts::add));
         }
-        return new FilterSql.Condition(Sql.join(" AND ", parts), translated.exact());
+        return new FilterSql.Condition(Sql.join(" AND ", parts), translated.exact(), translated.truncated());
     }
 
     private Sql where(FilterSql.Condition condition) {
@@ -308,7 +305,7 @@ final class Branches {
     }
 
     private boolean mayProbe(int branch, long count) {
-        return isPage() && count != Query.NO_LIMIT && isShort(branch);
+        return isPage() && count != Query.NO_LIMIT && conditions.get(branch).isShort();
     }
 
     private Sql withArray(int branch, long count, Sql limit) {

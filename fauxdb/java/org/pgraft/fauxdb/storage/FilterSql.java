@@ -26,13 +26,24 @@ import org.pgraft.fauxdb.storage.FieldSql.Shape;
  * @param onlyTests whether the condition is in a place where it cannot use an index, such as below a negation
  */
 record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsValues, boolean onlyTests) {
-    record Condition(Sql sql, boolean exact) {}
+    /** @param truncated whether it leaves out operands of an AND or an OR, because their text was too long */
+    record Condition(Sql sql, boolean exact, boolean truncated) {
+        Condition(Sql sql, boolean exact) {
+            this(sql, exact, false);
+        }
+
+        /** Whether a statement can repeat it. The parts of its filter are then not truncated in any arrangement. */
+        boolean isShort() {
+            return !truncated && sql.text().length() <= MAX_REPEATED_TEXT;
+        }
+    }
 
     /** PostgreSQL computes a key for each condition and row. For more conditions, a test in memory is cheaper. */
     static final int MAX_CONDITIONS = 16;
 
     private static final Condition UNKNOWN = new Condition(Sql.TRUE, false);
     private static final int MAX_TEXT = 200_000;
+    private static final int MAX_REPEATED_TEXT = 10_000;
     private static final int MAX_SHORT_LIST = 50;
     private static final int KEYS_PER_SEARCH = 500;
     private static final int MAX_SEARCHES = 64;
@@ -109,8 +120,10 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
                 && parts.get(1) instanceof Filter.Range high
                 && low.path().equals(high.path())
                 && !needsLiterals(new FieldSql(low.path()))) {
-            Function<Shape, Sql> both =
-                    shape -> new FilterSql(Map.of(low.path(), shape), collection, showsValues, onlyTests).all(parts).sql;
+            Function<Shape, Sql> both = shape -> {
+                FilterSql shaped = new FilterSql(Map.of(low.path(), shape), collection, showsValues, onlyTests);
+                return Sql.concat("(", shaped.range(low).sql, " AND ", shaped.range(high).sql, ")");
+            };
             return new Condition(
                     byShape(new FieldSql(low.path()), () -> both.apply(Shape.PLAIN), () -> both.apply(Shape.ARRAY)),
                     isOrdered(low.bound()) && isOrdered(high.bound()));
@@ -186,18 +199,21 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     private static Condition combine(List<Filter> filters, String operator, Function<Filter, Condition> translation) {
         List<Sql> parts = new ArrayList<>();
         boolean exact = true;
+        boolean truncated = false;
         int length = 0;
         for (Filter filter : filters) {
             Condition part = translation.apply(filter);
             parts.add(part.sql);
             exact &= part.exact;
+            truncated |= part.truncated;
             length += part.sql.text().length();
             if (length > MAX_TEXT) {
                 // This also keeps the number of parameters below the limit of the protocol.
-                return UNKNOWN;
+                return new Condition(Sql.TRUE, false, true);
             }
         }
-        return new Condition(parts.isEmpty() ? Sql.TRUE : Sql.concat("(", Sql.join(operator, parts), ")"), exact);
+        return new Condition(
+                parts.isEmpty() ? Sql.TRUE : Sql.concat("(", Sql.join(operator, parts), ")"), exact, truncated);
     }
 
     private Sql byShape(FieldSql field, Supplier<Sql> plain, Supplier<Sql> array) {

@@ -29,8 +29,8 @@ record GroupEnds(
     /** Null if no index fits. */
     static GroupEnds of(Definition collection, Query query) {
         Restrictions filter = Restrictions.of(collection, query.filter());
-        if (Search.isNeeded(collection, query)
-                || !new FilterSql(Map.of(), collection).translate(query.filter()).exact()) {
+        FilterSql.Condition condition = new FilterSql(Map.of(), collection).translate(query.filter());
+        if (Search.isNeeded(collection, query) || !condition.exact() || !condition.isShort()) {
             return null;
         }
         return collection.indexes().stream()

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.mongodb.client.model.IndexOptions;
 import de.bwaldvogel.mongo.bson.Document;
 import java.time.Instant;
 import java.util.List;
@@ -114,6 +115,28 @@ final class LongFiltersTest extends WithServer {
         assertEquals(400, items.countDocuments(json(filter)));
         String sql = plan(filter).getString("sql").getValue();
         assertTrue(sql.contains("'a') COLLATE \"C\" = ANY") && !sql.contains("'b') COLLATE \"C\" = ANY"), sql);
+    }
+
+    /** A list for the field of a partial index is in the text. */
+    @ParameterizedTest
+    @ValueSource(strings = {"b: /^v99/", "list: {$gte: 990}"})
+    void when_an_alternative_is_too_long_for_sql_then_the_next_one_still_finds_its_documents(String first) {
+        fill("{b: 1}", "{list: 1}");
+        items.createIndex(json("{other: 1}"), new IndexOptions().partialFilterExpression(json("{a: {$gt: 0}}")));
+        String values = list(20_000, i -> "" + (995 + i));
+        assertEquals(
+                6,
+                all(items.find(json("{$or: [{%s, a: {$in: %s}}, {_id: 7}]}".formatted(first, values))))
+                        .size());
+    }
+
+    @Test
+    void when_a_range_has_a_very_long_field_name_then_it_still_applies() {
+        items.insertOne(json("{_id: 1}"));
+        assertEquals(
+                0,
+                items.deleteMany(json("{%s: {$gt: 1, $lt: 5}}".formatted("x".repeat(60_000))))
+                        .getDeletedCount());
     }
 
     @Test
