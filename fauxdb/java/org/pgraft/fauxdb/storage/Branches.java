@@ -80,19 +80,9 @@ final class Branches {
 
     /** Whether indexes find the documents of an $or, or of a condition that may be that of a partial index. */
     private boolean hasOwnIndexes(Filter part) {
-        return part instanceof Filter.Or or
-                ? or.parts().stream().allMatch(this::hasIndex)
-                : part instanceof Filter.Leaf leaf
-                        && collection.isInPartialFilter(leaf.path())
-                        && collection.hasIndexBelow(leaf.path());
-    }
-
-    private boolean hasIndex(Filter alternative) {
-        return Restrictions.of(collection, alternative).required().stream()
-                        .anyMatch(path -> path.equals(Path.ID) || collection.isIndexed(path))
-                || alternative.conjuncts().stream()
-                        .anyMatch(part ->
-                                hasOwnIndexes(part) || Gaps.of(part, collection).isPresent());
+        return part instanceof Filter.Or
+                ? Restrictions.hasIndex(collection, part)
+                : Restrictions.mayFitPartialIndex(collection, part);
     }
 
     /**

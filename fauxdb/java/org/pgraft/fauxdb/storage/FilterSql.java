@@ -63,24 +63,6 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
         this(shapes, collection, showsValues, false);
     }
 
-    /** Whether the filter needs a condition on a field of an index to be true. */
-    static boolean canUseIndex(Filter filter, Definition collection) {
-        if (filter instanceof Filter.And and) {
-            return and.parts().stream().anyMatch(part -> canUseIndex(part, collection));
-        } else if (filter instanceof Filter.Or or) {
-            return or.parts().stream().allMatch(part -> canUseIndex(part, collection));
-        } else if (filter instanceof Filter.Not not) {
-            return not.part() instanceof Filter.Exists
-                    ? canUseIndex(not.part(), collection)
-                    : Gaps.of(filter, collection).isPresent();
-        }
-        Path path = filter instanceof Filter.Leaf leaf
-                ? leaf.path()
-                : filter instanceof Filter.Beyond beyond ? beyond.path() : null;
-        return path != null
-                && (path.equals(Path.ID) || collection.isIndexed(path) || collection.isInPartialFilter(path));
-    }
-
     Condition translate(Filter filter) {
         if (filter instanceof Filter.And and) {
             return and(and.parts());
@@ -175,7 +157,7 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     }
 
     private boolean usesIndex(Filter filter) {
-        return !onlyTests && canUseIndex(filter, collection);
+        return !onlyTests && Restrictions.hasIndex(collection, filter);
     }
 
     /**
@@ -188,7 +170,8 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
             return combine(filters, " AND ", this::translate);
         }
         // A negation rarely excludes much, and must not take the place of a condition that does.
-        Predicate<Filter> selective = part -> !(part instanceof Filter.Not) && usesIndex(part);
+        Predicate<Filter> selective = part -> !(part instanceof Filter.Not)
+                && (usesIndex(part) || (part instanceof Filter.Leaf leaf && collection.isInPartialFilter(leaf.path())));
         List<Filter> chosen = Stream.concat(
                         conjuncts.stream().filter(selective).limit(MAX_CONDITIONS),
                         conjuncts.stream().filter(selective.negate()).limit(MAX_UNINDEXED))

@@ -36,7 +36,7 @@ record LongFilters(Definition collection) {
             boolean ownRanges = alternatives.size() <= MAX_RANGES
                     && group.stream()
                             .flatMap(alternative -> alternative.conjuncts().stream())
-                            .anyMatch(part -> Equality.of(part) == null && FilterSql.canUseIndex(part, collection));
+                            .anyMatch(part -> Equality.of(part) == null && Restrictions.hasIndex(collection, part));
             merged.addAll(fields.isEmpty() || group.size() == 1 || ownRanges ? group : List.of(union(group)));
         });
         return merged;

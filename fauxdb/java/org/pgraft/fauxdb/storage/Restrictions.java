@@ -31,6 +31,26 @@ record Restrictions(
         return all;
     }
 
+    /** Whether indexes can find the documents of a filter. */
+    static boolean hasIndex(Definition collection, Filter filter) {
+        if (filter instanceof Filter.And and) {
+            return and.parts().stream().anyMatch(part -> hasIndex(collection, part));
+        } else if (filter instanceof Filter.Or or) {
+            return or.parts().stream().allMatch(part -> hasIndex(collection, part));
+        }
+        return of(collection, filter).required.stream()
+                        .anyMatch(path -> path.equals(Path.ID) || collection.isIndexed(path))
+                || mayFitPartialIndex(collection, filter)
+                || Gaps.of(filter, collection).isPresent();
+    }
+
+    /** Whether a condition may be that of a partial index on its field. */
+    static boolean mayFitPartialIndex(Definition collection, Filter part) {
+        return part instanceof Filter.Leaf leaf
+                && collection.isInPartialFilter(leaf.path())
+                && collection.hasIndexBelow(leaf.path());
+    }
+
     private void add(Definition collection, Filter part) {
         if (part instanceof Filter.In in) {
             values.merge(
