@@ -93,11 +93,6 @@ public final class Arithmetic {
         return compute(a, b, Double::sum, BigDecimal::add);
     }
 
-    /** Null if there are no values. */
-    public static Object average(Object sum, long count) {
-        return count == 0 ? null : divide(sum, count);
-    }
-
     public static Object multiply(Object a, Object b) {
         return compute(a, b, (x, y) -> x * y, BigDecimal::multiply);
     }

@@ -69,18 +69,8 @@ public final class Operators {
                 1,
                 name.matches("\\$(round|trunc)") ? 2 : 1,
                 values -> Arithmetic.round(values.get(0), values.size() > 1 ? integer(values.get(1)) : 0, mode)));
-        add(
-                "$sum",
-                0,
-                ANY,
-                values -> operands(values).filter(Number.class::isInstance).reduce(0, Arithmetic::sum));
-        add(
-                "$avg",
-                0,
-                ANY,
-                values -> Arithmetic.average(
-                        find("$sum").function.apply(values),
-                        operands(values).filter(Number.class::isInstance).count()));
+        add("$sum", 0, ANY, values -> Sum.of(operands(values)).total());
+        add("$avg", 0, ANY, values -> Sum.of(operands(values)).average());
         add(
                 "$min",
                 0,

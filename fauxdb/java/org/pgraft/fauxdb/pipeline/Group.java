@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 import org.pgraft.fauxdb.bson.Code;
 import org.pgraft.fauxdb.bson.Fields;
 import org.pgraft.fauxdb.bson.Values;
-import org.pgraft.fauxdb.expression.Arithmetic;
+import org.pgraft.fauxdb.expression.Sum;
 import org.pgraft.fauxdb.query.Expression;
 import org.pgraft.fauxdb.query.FilterParser;
 import org.pgraft.fauxdb.query.Origins;
@@ -255,21 +255,9 @@ final class Group implements Pipeline.Stage {
         String operator = output.operator;
         return switch (operator) {
             case "$sum", "$avg" -> {
-                Object[] sum = {0};
-                long[] count = {0};
+                Sum sum = new Sum();
                 yield new State(
-                        value -> {
-                            if (value instanceof Number) {
-                                sum[0] = Arithmetic.sum(sum[0], value);
-                                count[0]++;
-                            }
-                        },
-                        () -> operator.equals("$sum") ? sum[0] : Arithmetic.average(sum[0], count[0]),
-                        () -> List.of(sum[0], count[0]),
-                        part -> {
-                            sum[0] = Arithmetic.sum(sum[0], ((List<?>) part).get(0));
-                            count[0] += (Long) ((List<?>) part).get(1);
-                        });
+                        sum::add, operator.equals("$sum") ? sum::total : sum::average, sum::partial, sum::merge);
             }
             case "$push", "$addToSet" -> {
                 Collection<Object> values = operator.equals("$push")

@@ -68,6 +68,12 @@ class ExpressionsTest extends WithServer {
     }
 
     @Test
+    void when_doubles_are_summed_then_their_rounding_errors_do_not_add_up() {
+        assertValue("1.0", "{$sum: [0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.1, 0.1]}");
+        assertValue("0.5", "{$avg: [1e100, 1, -1e100, 1]}");
+    }
+
+    @Test
     void when_numbers_have_different_types_then_only_their_values_count() {
         assertValue("1", "{$indexOfArray: [[1, 2], NumberLong(2)]}");
         assertValue("[2]", "{$slice: [[1, 2], NumberDecimal('1.0'), 2147483647]}");

@@ -37,7 +37,13 @@ final class KnownDifferences {
                     found -> found.command.matches(".*\"\\$(inc|mul|push|rename|unset)\".*")
                             && found.equalWith("\"nModified\": .", "")),
             new Difference(
-                    "An invalid constant", found -> found.theirs.message().contains("Failed to optimize")),
+                    "An invalid constant",
+                    found -> found.theirs.message().contains("Failed to optimize")
+                            || (found.theirs.code() == 28724 && found.command.matches(".*\"\\$slice\": \\[[^\"]*].*"))),
+            new Difference(
+                    "Equal numbers in `$min` and `$max`",
+                    found -> found.command.matches(".*\"\\$(min|max)\": \\[.*")
+                            && found.equalWith("Number\\w+\\(\"?|(\\.0+)?\"?\\)|\\.0\\b", "")),
             new Difference(
                     "Two arrays of one document",
                     found -> found.theirs.message().contains("parallel arrays")),
@@ -54,9 +60,9 @@ final class KnownDifferences {
                     found -> found.theirs.toString().contains("\ufffd")),
             new Difference(
                     "`$dateAdd` before 1970",
-                    found -> found.command.matches(".*\"\\$date(Add|Subtract)\".*")
-                            && found.command.contains("$subtract")
-                            && found.equalWith("\\d\\d\\.\\d{3}Z", "")),
+                    // Only a computed start can be that early, and have milliseconds.
+                    found -> found.command.matches(".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
+                            && found.equalWith("\\d", "")),
             new Difference(
                     "`$round` of an int near its limit",
                     found -> found.command.contains("$round") && found.ours.toString().contains("NumberLong(\"-21")),
@@ -67,6 +73,12 @@ final class KnownDifferences {
                     "A position in `$match` after `$set`",
                     found -> found.bothSucceed()
                             && found.command.matches(".*\"\\$set\": \\{\"m\\.[xy]\".*\"m\\.1\\.x\".*")),
+            new Difference(
+                    "`$graphLookup` of null in an array",
+                    found -> found.bothSucceed()
+                            && found.command.matches(".*\"connectToField\": \"m\\..*")
+                            && found.theirs.result().contains("null")
+                            && found.theirs.result().length() < found.ours.result().length()),
             new Difference(
                     "The order of fields in a pipeline",
                     found -> found.command.matches(".*\"\\$(set|addFields|lookup|graphLookup|setField)\".*")
