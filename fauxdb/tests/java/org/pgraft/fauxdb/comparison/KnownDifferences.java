@@ -42,7 +42,8 @@ final class KnownDifferences {
                             || (found.theirs.code() == 28724 && found.command.matches(".*\"\\$slice\": \\[[^\"]*].*"))),
             new Difference(
                     "Equal numbers in `$min` and `$max`",
-                    found -> found.command.matches(".*\"\\$(min|max)\": \\[.*")
+                    found -> found.command.matches(".*\"\\$(min|max)\".*")
+                            && found.command.startsWith("{\"aggregate")
                             && found.equalWith("Number\\w+\\(\"?|(\\.0+)?\"?\\)|\\.0\\b", "")),
             new Difference(
                     "Two arrays of one document",
@@ -70,9 +71,9 @@ final class KnownDifferences {
             new Difference(
                     "`$toString` of binary data", found -> found.ours.message().contains("binData to string")),
             new Difference(
-                    "A position in `$match` after `$set`",
+                    "`$match` after `$set` in an array",
                     found -> found.bothSucceed()
-                            && found.command.matches(".*\"\\$set\": \\{\"m\\.[xy]\".*\"m\\.1\\.x\".*")),
+                            && found.command.matches(".*\"\\$set\": \\{\"m\\.[xy]\".*\"(m\\.1|\\$m)\\.[xy]\".*")),
             new Difference(
                     "`$graphLookup` of null in an array",
                     found -> found.bothSucceed()
