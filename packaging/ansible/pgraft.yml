@@ -38,13 +38,32 @@
       loop: "{{ packages }}"
       when: extension.matched == 0 or item != pgraft_package | default('')
 
+    # A file, because a member can be stopped.
+    - name: Look for the settings of a member
+      ansible.builtin.find:
+        paths: /etc/postgresql
+        patterns: pgraft.conf
+        contains: pgraft\.cluster_id
+        recurse: true
+      register: membership
+
 - name: Create the cluster
   hosts: pgraft_servers[0]
   become: true
   gather_facts: false
   vars:
     ansible_pipelining: true # keeps tokens out of temporary files
+    members: >-
+      {{ groups.pgraft_servers | map('extract', hostvars) | selectattr('membership.matched')
+       | map(attribute='inventory_hostname') | list }}
   tasks:
+    - name: Refuse to create a second cluster
+      ansible.builtin.fail:
+        msg: >-
+          {{ inventory_hostname }} is no member, but {{ members[0] }} is. Put a member first in the inventory. If
+          this machine replaces a lost one, first run "pgraft join --replace" on it.
+      when: members | length > 0 and inventory_hostname not in members
+
     - name: Run pgraft init
       ansible.builtin.command: pgraft init --yes --json {{ pgraft_options | default('') }}
       register: init

@@ -3,18 +3,18 @@ package org.pgraft.releases;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.pgraft.docs.Examples;
 
 /** The playbook in packaging/ansible, with the inventory and the command of the guide. Ansible runs on {@code app}. */
 @Tag("cluster")
 @Tag("long")
 final class AnsibleTest extends ReleasesFixture {
+    private static final String GUIDE = "set-up-failover.md";
     private static final Pattern TOKEN = Pattern.compile("[0-9a-f]{8}\\.[0-9a-f]{32}\\.");
 
     @Override
@@ -30,7 +30,7 @@ final class AnsibleTest extends ReleasesFixture {
                     .orFail("cp");
         }
         app.root("cd /srv; mv postgresql-17-pgraft_*.deb server.deb; mv pgraft-pooler_*.deb pooler.deb\n"
-                + "cat >inventory.yml <<'END'\n" + block("pgraft_servers:") + "\nEND");
+                + "cat >inventory.yml <<'END'\n" + Examples.block(GUIDE, "pgraft_servers:") + "END");
 
         String first = play();
         awaitRelease(17);
@@ -56,10 +56,24 @@ final class AnsibleTest extends ReleasesFixture {
         app.root("systemctl stop pgraft-pooler");
         play();
         write("INSERT INTO orders VALUES (3)");
+
+        assertNoSecondCluster();
     }
 
-    private String play() throws IOException {
-        return app.root("cd /srv; " + block("ansible-playbook") + " -vvv");
+    /** A new machine has the name of the first server. */
+    private void assertNoSecondCluster() {
+        member(1).root("pg_dropcluster --stop 17 main; rm -rf {/etc,/var/lib}/postgresql/17; pg_createcluster 17 main");
+        assertContains(app.refused(playbook()), "n1 is no member, but n2 is");
+        assertEquals("", member(1).root("find /etc/postgresql -name pgraft.conf"));
+        write("INSERT INTO orders VALUES (4)");
+    }
+
+    private String play() {
+        return app.root(playbook());
+    }
+
+    private static String playbook() {
+        return "cd /srv; " + Examples.block(GUIDE, "ansible-playbook").strip() + " -vvv";
     }
 
     private void write(String statement) {
@@ -73,16 +87,5 @@ final class AnsibleTest extends ReleasesFixture {
                 + app.root("stat -c '%n %y' /etc/pgraft-pooler/*.*; cat /etc/pgraft-pooler/state/*.pid")
                 + member(1).root("pgraft config history")
                 + member(2).sql("SELECT rolname, xmin FROM pg_authid ORDER BY 1");
-    }
-
-    /** The block of the guide that contains a text. */
-    private static String block(String text) throws IOException {
-        return Pattern.compile("(?s)```\\w+\n(.*?)```")
-                .matcher(Files.readString(Path.of("docs/how-to/set-up-failover.md")))
-                .results()
-                .map(found -> found.group(1).stripTrailing().stripIndent())
-                .filter(block -> block.contains(text))
-                .findFirst()
-                .orElseThrow();
     }
 }
