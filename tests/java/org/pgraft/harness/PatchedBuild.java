@@ -27,6 +27,7 @@ public final class PatchedBuild {
 
     /** Returns a copy of a build with the patch applied. It is deleted at the end of the test run. */
     public static Build of(Path patch, Build plain) throws IOException, InterruptedException {
+        plain.assumeOwnLibraries();
         List<String> lines = run(patch, List.of(plain.binaries()));
         if (lines.size() != 2) {
             throw new AssertionError("unexpected output of patched_build: " + lines);

@@ -184,7 +184,10 @@ abstract class BackupFixture extends ClusterTest {
                 """.formatted(
                         backups, primary.host().serverPort(), primary.text("SHOW unix_socket_directories")));
         final String program = "pgbackrest --config=" + backups + "/conf --stanza=orders --pg1-path=$PWD ";
-        shell("cd " + primary.data() + "; " + program + "stanza-create");
+        final Output created =
+                storage.host().run("sh", "-ec", "cd " + primary.data() + "; " + program + "stanza-create");
+        assumeFalse(created.text().contains("VersionNotSupportedError"), "pgBackRest is too old for this PostgreSQL");
+        created.orFail("stanza-create");
         final String command = "restore_command=" + program + "archive-get %f %p";
         configure("archive_command=" + program + "archive-push %p", command, "pgraft.base_backup=pgbackrest");
         shell("cd " + primary.data() + "; " + program + "backup");

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.Await;
+import org.pgraft.harness.Command;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Machines;
 import org.pgraft.harness.Output;
@@ -44,6 +45,12 @@ final class LoginMethodsTest extends ClusterTest {
     void when_clients_use_ldap_or_certificates_then_they_log_in_after_a_failover_but_never_as_roles_of_pgraft(
             @TempDir Path directory) throws Exception {
         assumeTrue(Files.exists(Path.of(SLAPD)), "slapd is not installed");
+        assumeTrue(
+                Command.run(List.of(System.getenv("PG_CONFIG"), "--configure"))
+                        .orFail("pg_config")
+                        .text()
+                        .contains("--with-ldap"),
+                "this PostgreSQL was built without LDAP");
         final Machines machines = new Machines();
         closeAfterTest(machines.cluster());
         final TestNode first = machines.add();

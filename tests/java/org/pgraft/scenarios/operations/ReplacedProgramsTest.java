@@ -63,6 +63,7 @@ final class ReplacedProgramsTest extends ClusterTest {
 
     @Test
     void when_the_jars_are_replaced_or_removed_then_the_server_continues_with_the_old_ones() throws Exception {
+        build.assumeOwnLibraries();
         TestNode node = closeAfterTest(TestCluster.prepared(1, Map.of(), build)).node(1);
         node.start();
         Await.until("the node leads", node::leads);
@@ -86,6 +87,7 @@ final class ReplacedProgramsTest extends ClusterTest {
     /** The engine loads some native libraries and resources only when it becomes a member. */
     @Test
     void when_the_jars_of_a_waiting_node_are_replaced_then_it_can_become_a_member() throws Exception {
+        build.assumeOwnLibraries();
         TestCluster cluster = cluster(1);
         TestNode node = cluster.addWaitingNode();
         node.stop("fast");

@@ -138,6 +138,7 @@ final class UpgradeResultTest extends UpgradeFixture {
     void when_icu_can_have_changed_then_its_indexes_are_named_also_after_a_later_upgrade() throws Exception {
         create(1, Map.of());
         startWith(0);
+        assumeIcu();
         // Without this collation, the old version of ICU is unknown.
         primary.rows("""
                 DROP COLLATION "zh-x-icu";
@@ -290,6 +291,7 @@ final class UpgradeResultTest extends UpgradeFixture {
     void when_each_login_to_a_database_gets_a_warning_then_that_is_not_taken_for_a_result() throws Exception {
         create(1, Map.of());
         startWith(0);
+        assumeIcu();
         primary.rows("CREATE DATABASE outdated TEMPLATE template0 LOCALE_PROVIDER icu ICU_LOCALE 'en'"
                 + " COLLATION_VERSION '1'");
         primary.rows("CREATE TABLE zero AS SELECT 0 AS n; CREATE STATISTICS failing ON (1 / n) FROM zero");
@@ -299,5 +301,11 @@ final class UpgradeResultTest extends UpgradeFixture {
         assertFalse(output.contains("WARNING"), output);
         assertContains(output, "incomplete: public.zero: division by zero");
         assertIntact(cluster.nodes());
+    }
+
+    private void assumeIcu() throws Exception {
+        assumeTrue(
+                primary.truth("SELECT EXISTS (SELECT FROM pg_collation WHERE collprovider = 'i')"),
+                "this PostgreSQL was built without ICU");
     }
 }
