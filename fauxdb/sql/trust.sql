@@ -271,7 +271,8 @@ BEGIN
             -- The lock in the hint waits for a trigger that is not committed yet.
             RAISE 'a write to % can also change %, to which % can add code', target, other.tables[1], other.role
                 USING ERRCODE = 'insufficient_privilege', HINT = format(
-                    'Run BEGIN; LOCK TABLE %1$s; REVOKE TRIGGER, REFERENCES ON %1$s FROM %2$s; COMMIT.',
+                    'A trigger or a foreign key could reach that table.'
+                    ' Run BEGIN; LOCK TABLE %1$s; REVOKE TRIGGER, REFERENCES ON %1$s FROM %2$s; COMMIT.',
                     array_to_string(other.tables[:50], ', '), other.role);
         END IF;
     END LOOP;
