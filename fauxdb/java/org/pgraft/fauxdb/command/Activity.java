@@ -30,7 +30,8 @@ public final class Activity {
     private final Map<String, LongAdder> operations = new LinkedHashMap<>();
     private final Set<Operation> inProgress = ConcurrentHashMap.newKeySet();
     /** The start is random, so that an ID from another instance or from before a restart names no operation. */
-    private final AtomicInteger lastId = new AtomicInteger(ThreadLocalRandom.current().nextInt());
+    private final AtomicInteger lastId =
+            new AtomicInteger(ThreadLocalRandom.current().nextInt());
 
     private final AtomicInteger connections = new AtomicInteger();
     private final LongAdder created = new LongAdder();

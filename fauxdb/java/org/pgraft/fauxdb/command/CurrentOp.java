@@ -74,7 +74,8 @@ final class CurrentOp {
                     "$currentOp must be run against the 'admin' database with {aggregate: 1}");
         }
         List<Object> stages = call.fields().list("pipeline");
-        Fields options = Fields.of("$currentOp", Reshaping.stage(stages.remove(0)).getValue());
+        Fields options =
+                Fields.of("$currentOp", Reshaping.stage(stages.remove(0)).getValue());
         if (options.allow(STAGE_OPTIONS).flag("idleCursors", false)) {
             throw Code.unsupported("the option 'idleCursors' of $currentOp");
         }

@@ -87,7 +87,9 @@ public final class Dispatcher {
     }
 
     public Lane lane(Client client, Request request) {
-        if ((request.isHello() || request.name().equals("ping") || request.name().equals("killOp"))
+        if ((request.isHello()
+                        || request.name().equals("ping")
+                        || request.name().equals("killOp"))
                 && !services.failPoints().isAnyActive()) {
             return Lane.IMMEDIATE;
         }

@@ -19,7 +19,22 @@ import org.pgraft.fauxdb.bson.Values;
 /** The expression operator {@code $convert} and its short forms. */
 final class Conversions {
     private static final Map<Long, String> TYPES = Map.of(
-            1L, "double", 2L, "string", 7L, "objectId", 8L, "bool", 9L, "date", 16L, "int", 18L, "long", 19L, "decimal");
+            1L,
+            "double",
+            2L,
+            "string",
+            7L,
+            "objectId",
+            8L,
+            "bool",
+            9L,
+            "date",
+            16L,
+            "int",
+            18L,
+            "long",
+            19L,
+            "decimal");
 
     private Conversions() {}
 

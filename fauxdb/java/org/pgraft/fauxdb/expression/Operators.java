@@ -125,8 +125,8 @@ public final class Operators {
                 "$setIsSubset",
                 2,
                 2,
-                values -> sorted(array("$setIsSubset", values.get(1)))
-                        .containsAll(array("$setIsSubset", values.get(0))));
+                values ->
+                        sorted(array("$setIsSubset", values.get(1))).containsAll(array("$setIsSubset", values.get(0))));
         Stream.of("$setUnion", "$setIntersection").forEach(name -> add(name, 0, ANY, values -> set(name, values)));
         nullable("$setDifference", 2, 2, values -> {
             Set<Object> seen = sorted(array("$setDifference", values.get(1)));
@@ -258,7 +258,8 @@ public final class Operators {
                 new Operator(
                         1,
                         1,
-                        new LinkedHashSet<>(List.of((required + " " + optional).strip().split(" "))),
+                        new LinkedHashSet<>(
+                                List.of((required + " " + optional).strip().split(" "))),
                         required.isEmpty() ? Set.of() : Set.of(required.split(" ")),
                         values -> function.apply(Fields.of(name, values.get(0)))));
     }

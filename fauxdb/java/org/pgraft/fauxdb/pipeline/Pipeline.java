@@ -120,8 +120,9 @@ public final class Pipeline {
         Query query = query();
         List<Stage> rest = remaining();
         Query.Groups groups = !rest.isEmpty() && rest.get(0) instanceof Group group ? group.ends() : null;
-        Collection collection =
-                groups != null && query.skip() == 0 && query.limit() == Query.NO_LIMIT ? context.collection(name) : null;
+        Collection collection = groups != null && query.skip() == 0 && query.limit() == Query.NO_LIMIT
+                ? context.collection(name)
+                : null;
         return collection != null && collection.canJump(groups.key())
                 ? new Query(query.filter(), query.sort(), 0, Query.NO_LIMIT, groups)
                 : query;

@@ -14,8 +14,8 @@ import org.pgraft.fauxdb.storage.Query;
  * their order. The rules are:
  *
  * <ul>
- *   <li>A condition moves if each earlier stage copies its fields, and none drops documents by their position. If
- *       only a weaker condition moves, it also stays; see {@link Origins}.
+ *   <li>A condition moves if each earlier stage copies its fields, and none drops documents by their position. If only
+ *       a weaker condition moves, it also stays; see {@link Origins}.
  *   <li>A skip or a limit moves if each earlier stage returns one document for each that it gets, in the same order.
  *   <li>A sort moves if both hold, and its fields keep their names.
  * </ul>

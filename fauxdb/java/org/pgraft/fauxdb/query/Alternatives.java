@@ -70,9 +70,10 @@ public final class Alternatives extends AbstractList<Filter> {
 
     private Lookup build() {
         Map<Equality.Field, Set<Object>> distinct = new HashMap<>();
-        parts.stream().flatMap(part -> Equality.requiredBy(part).stream()).forEach(equality -> distinct.computeIfAbsent(
-                        equality.field(), field -> new TreeSet<>(Values::compare))
-                .addAll(equality.values()));
+        parts.stream()
+                .flatMap(part -> Equality.requiredBy(part).stream())
+                .forEach(equality -> distinct.computeIfAbsent(equality.field(), field -> new TreeSet<>(Values::compare))
+                        .addAll(equality.values()));
         Lookup built = new Lookup(new HashMap<>(), new ArrayList<>());
         for (Filter part : parts) {
             // The field with the most values leaves the fewest candidates.
@@ -87,8 +88,9 @@ public final class Alternatives extends AbstractList<Filter> {
             }
             Map<Object, List<Filter>> byKey =
                     built.byValue.computeIfAbsent(best.field(), field -> new TreeMap<>(Values::compare));
-            best.values().forEach(value -> byKey.computeIfAbsent(best.field().key(value), key -> new ArrayList<>(1))
-                    .add(part));
+            best.values()
+                    .forEach(value -> byKey.computeIfAbsent(best.field().key(value), key -> new ArrayList<>(1))
+                            .add(part));
         }
         return built;
     }

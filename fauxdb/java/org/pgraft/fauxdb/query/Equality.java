@@ -24,7 +24,9 @@ public record Equality(Field field, Set<Object> values) {
         if (filter instanceof Filter.Collated collated && collated.original() instanceof Filter.In in) {
             return new Equality(new Field(in.path(), collated.collation()), in.values());
         }
-        return filter instanceof Filter.In in ? new Equality(new Field(in.path(), Collation.SIMPLE), in.values()) : null;
+        return filter instanceof Filter.In in
+                ? new Equality(new Field(in.path(), Collation.SIMPLE), in.values())
+                : null;
     }
 
     /** The equalities among the conjuncts of a filter. */

@@ -79,8 +79,9 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                             ? "$pop expects 1 or -1, found: " + found
                             : "Expected a number in: " + name + ": " + found);
         } else if (operator.equals("$bit")) {
-            Document steps =
-                    Fields.of(operator, operand).allow(Set.of("and", "or", "xor")).document();
+            Document steps = Fields.of(operator, operand)
+                    .allow(Set.of("and", "or", "xor"))
+                    .document();
             if (steps.isEmpty() || !steps.values().stream().allMatch(Modifier::isInteger)) {
                 throw Code.BadValue.error("$bit needs and, or or xor with an int or a long for the field " + name);
             }

@@ -60,7 +60,8 @@ public final class Batch {
             count(row == null ? null : collection.modify(row, filter, update));
             return 1;
         }
-        Map<String, Row> small = read(found.stream().filter(row -> row.bson() == null).toList());
+        Map<String, Row> small =
+                read(found.stream().filter(row -> row.bson() == null).toList());
         List<Rewrite> rewrites = new ArrayList<>();
         int done = 0;
         for (long bytes = 0; done < found.size() && bytes < MAX_BYTES; done++) {

@@ -122,7 +122,9 @@ final class Branches {
                     && !or.parts().isEmpty()
                     && or.parts().size() <= MAX_ALTERNATIVES
                     && hasOwnIndexes(or)
-                    && or.parts().stream().allMatch(part -> areFew(conjuncts.size() + part.conjuncts().size()))) {
+                    && or.parts().stream()
+                            .allMatch(part ->
+                                    areFew(conjuncts.size() + part.conjuncts().size()))) {
                 List<Branches> parts = new ArrayList<>();
                 Sql excluded = Sql.of("");
                 for (Filter alternative : or.parts()) {

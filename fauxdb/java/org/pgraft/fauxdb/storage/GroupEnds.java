@@ -62,7 +62,12 @@ record GroupEnds(
         return Stream.of(columns, reversed(columns))
                 .filter(order -> order.subList(1, order.size()).equals(wanted))
                 .map(order -> new GroupEnds(
-                        collection, query, index, leading, order, filter.values().get(key)))
+                        collection,
+                        query,
+                        index,
+                        leading,
+                        order,
+                        filter.values().get(key)))
                 .findFirst()
                 .orElse(null);
     }

@@ -87,8 +87,8 @@ public final class History {
     }
 
     /**
-     * The next changes, with about 1 MB at most. Fails if the history has a gap after the position, or if the role
-     * may not read the first change.
+     * The next changes, with about 1 MB at most. Fails if the history has a gap after the position, or if the role may
+     * not read the first change.
      *
      * @param after null for the last position
      * @param mustExist whether the position is one that the history has assigned, and not any time

@@ -51,9 +51,10 @@ record LongFilters(Definition collection) {
 
     private static Filter union(List<Filter> group) {
         Map<Equality.Field, List<Object>> values = new LinkedHashMap<>();
-        group.stream().flatMap(part -> Equality.requiredBy(part).stream()).forEach(equality -> values.computeIfAbsent(
-                        equality.field(), field -> new ArrayList<>())
-                .addAll(equality.values()));
+        group.stream()
+                .flatMap(part -> Equality.requiredBy(part).stream())
+                .forEach(equality -> values.computeIfAbsent(equality.field(), field -> new ArrayList<>())
+                        .addAll(equality.values()));
         List<Filter> parts = new ArrayList<>();
         values.forEach((field, all) -> parts.add(field.in(all)));
         if (group.stream().anyMatch(alternative -> alternative.conjuncts().size() > 1)) {

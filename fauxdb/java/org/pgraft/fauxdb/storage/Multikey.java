@@ -22,8 +22,8 @@ import org.pgraft.fauxdb.bson.Json;
 record Multikey(Work work, Namespace namespace, Index index, String part) {
     /**
      * The body of the trigger function. It runs as the owner of the collection, because writers have no privileges for
-     * the key table. After ALTER TABLE OWNER, the new owner could change the type of doc, and so make it run a cast.
-     * A grant for all tables of the schema lets others add triggers to the key table, so each write checks these.
+     * the key table. After ALTER TABLE OWNER, the new owner could change the type of doc, and so make it run a cast. A
+     * grant for all tables of the schema lets others add triggers to the key table, so each write checks these.
      */
     private static final String TRIGGER = """
         DECLARE

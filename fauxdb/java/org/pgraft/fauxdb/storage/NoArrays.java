@@ -32,7 +32,8 @@ final class NoArrays {
                 .map(index -> index.keys().stream().map(Sort.Key::path).toList())
                 .filter(paths -> paths.contains(field))
                 .map(paths -> paths.subList(0, paths.indexOf(field)))
-                .filter(paths -> tested.containsAll(paths) && filter.values().keySet().containsAll(paths))
+                .filter(paths ->
+                        tested.containsAll(paths) && filter.values().keySet().containsAll(paths))
                 .min(Comparator.comparingInt(List::size))
                 .orElse(null);
         if (earlier == null) {

@@ -37,8 +37,7 @@ record OrderedElements(
     private boolean isInTree() {
         return order != null
                 && (order.leading().contains(array)
-                        || (sortedBy().isEmpty()
-                                && order.ties().get(0).path().equals(array)));
+                        || (sortedBy().isEmpty() && order.ties().get(0).path().equals(array)));
     }
 
     /** Whether one range of a B-tree has the documents in the order of the query. */
@@ -100,7 +99,9 @@ record OrderedElements(
                 ? Stream.empty()
                 : Stream.concat(
                         order.leading().stream(),
-                        order.ties().stream().limit(sortedBy().isEmpty() ? 1 : 0).map(Sort.Key::path));
+                        order.ties().stream()
+                                .limit(sortedBy().isEmpty() ? 1 : 0)
+                                .map(Sort.Key::path));
         Map<Path, FieldSql.Shape> fields = Stream.concat(sortedBy().stream(), first)
                 .filter(path -> path.equals(Path.ID) || plain.contains(path))
                 .distinct()

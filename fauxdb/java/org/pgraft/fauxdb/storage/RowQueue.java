@@ -24,8 +24,7 @@ public final class RowQueue implements AutoCloseable {
         if (rest == null) {
             rest = new SpillFile();
         }
-        rest.add(Bson.encode(
-                new Document(row.metadata()).append("k", row.key()).append("v", row.version())));
+        rest.add(Bson.encode(new Document(row.metadata()).append("k", row.key()).append("v", row.version())));
     }
 
     public long size() {

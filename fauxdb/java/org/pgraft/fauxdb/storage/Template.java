@@ -76,8 +76,8 @@ final class Template {
         for (int i = 0; i < example.size(); i++) {
             int place = i;
             if (example.get(place) instanceof Filter.In in) {
-                Function<List<Filter.Leaf>, Object[]> values =
-                        conditions -> ((Filter.In) conditions.get(place)).values().toArray();
+                Function<List<Filter.Leaf>, Object[]> values = conditions ->
+                        ((Filter.In) conditions.get(place)).values().toArray();
                 for (int j = 0; j < in.values().size(); j++) {
                     int position = j;
                     known.add(conditions -> Keys.of(values.apply(conditions)[position]));

@@ -41,10 +41,11 @@ class CompleteDumpTest extends WithUsers {
                     dumped.add(name.replace(victim, "shop") + "." + collection
                             + (entry.get("type").equals("view")
                                     ? ""
-                                    : " " + all(client.getDatabase(name)
-                                                    .getCollection(collection)
-                                                    .find())
-                                            .size()));
+                                    : " "
+                                            + all(client.getDatabase(name)
+                                                            .getCollection(collection)
+                                                            .find())
+                                                    .size()));
                 }
             }
         }

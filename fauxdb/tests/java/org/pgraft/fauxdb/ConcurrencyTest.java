@@ -174,8 +174,7 @@ class ConcurrencyTest extends WithUsers {
             CompletableFuture<Void> delete = inBackground(1, number -> own.deleteOne(json("{_id: 1}")));
             Programs.await("the delete was repeated", () -> !roundOfDelete().isEmpty());
             // A long wait of each other write would make the round take 20 seconds.
-            assertTrue(
-                    roundOfDelete().stream().filter("UPDATE 250"::equals).count() < 20, roundOfDelete()::toString);
+            assertTrue(roundOfDelete().stream().filter("UPDATE 250"::equals).count() < 20, roundOfDelete()::toString);
             second.commitTransaction();
             delete.join();
             assertFalse(writes.isDone());
@@ -200,7 +199,9 @@ class ConcurrencyTest extends WithUsers {
             Programs.await("it was repeated", () -> attemptsOfDelete().size() > 1);
             CompletableFuture<Void> second = inBackground(1, number -> own.updateOne(json("{_id: 0}"), INCREMENT));
             Programs.await("the second has tried", () -> attempts().toString().contains("UPDATE"));
-            assertEquals(List.of("DELETE 100"), attempts().stream().filter(FIRST_ATTEMPT).toList());
+            assertEquals(
+                    List.of("DELETE 100"),
+                    attempts().stream().filter(FIRST_ATTEMPT).toList());
 
             own.updateOne(json("{_id: 1}"), INCREMENT);
             holder.commit();
@@ -222,8 +223,9 @@ class ConcurrencyTest extends WithUsers {
             CompletableFuture<Void> others = inBackground(6, number -> write(own, number));
             Programs.await("one of them waits", () -> attempts().contains("UPDATE 250"));
             CompletableFuture<Void> slow = inBackground(1, number -> own.deleteOne(json("{_id: 1}")));
-            Programs.await("it has got no place", () -> attemptsOfDelete().stream()
-                    .anyMatch(Set.of("DELETE 2", "DELETE 20")::contains));
+            Programs.await(
+                    "it has got no place",
+                    () -> attemptsOfDelete().stream().anyMatch(Set.of("DELETE 2", "DELETE 20")::contains));
             assertFalse(attempts().contains("DELETE 2"), attempts()::toString);
             holder.commit();
             others.join();

@@ -196,8 +196,10 @@ final class DisconnectTest extends WithSlowCommands {
         items.insertMany(numbered(150, "n: 0"));
         try (Connection holder = POSTGRES.begin("SELECT FROM " + table + " FOR UPDATE")) {
             start("{update: 'items', updates: [{q: {}, u: {$inc: {n: 1}}, multi: true}]}");
-            Programs.await("it waits", () -> !POSTGRES.sql("SELECT 1 FROM pg_locks WHERE NOT granted")
-                    .isEmpty());
+            Programs.await(
+                    "it waits",
+                    () -> !POSTGRES.sql("SELECT 1 FROM pg_locks WHERE NOT granted")
+                            .isEmpty());
             disconnectAll();
             awaitOperations(0, "{}");
             holder.commit();

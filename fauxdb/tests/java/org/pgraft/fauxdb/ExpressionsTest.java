@@ -81,7 +81,10 @@ class ExpressionsTest extends WithServer {
         assertValue("NumberDecimal('-0')", "{$multiply: [0, NumberDecimal('-3')]}");
         assertValue("{$date: '2024-03-30T12:00:00.002Z'}", "{$add: [0.5, '$at', 0.5]}");
         assertEquals(2, code(() -> evaluate("{$indexOfBytes: ['abc', 'c', 1.5]}")));
-        assertEquals(2, code(() -> items.find(json("{a: {$size: NumberDecimal('NaN')}}")).first()));
+        assertEquals(
+                2,
+                code(() ->
+                        items.find(json("{a: {$size: NumberDecimal('NaN')}}")).first()));
     }
 
     @Test

@@ -34,7 +34,8 @@ class FirstArrayTest extends WithServer {
     }
 
     private void storeBySql(String fields) {
-        POSTGRES.sql("INSERT INTO " + table + " VALUES ('" + json("{_id: 3, " + fields + "}").toJson() + "')");
+        POSTGRES.sql("INSERT INTO " + table + " VALUES ('"
+                + json("{_id: 3, " + fields + "}").toJson() + "')");
     }
 
     @ParameterizedTest

@@ -110,9 +110,7 @@ class ForeignTriggersTest extends WithUsers {
             secrets.updateOne(session, json("{_id: 2}"), json("{$set: {a: [2]}}"));
             secrets.deleteOne(session, json("{_id: 1}"));
             for (String name : List.of("log", "new")) {
-                victimClient
-                        .getDatabase(victim)
-                        .runCommand(session, json("{insert: '" + name + "', documents: [{}]}"));
+                victimClient.getDatabase(victim).runCommand(session, json("{insert: '" + name + "', documents: [{}]}"));
             }
             session.commitTransaction();
         }
@@ -251,8 +249,8 @@ class ForeignTriggersTest extends WithUsers {
                 "findAndModify: 'c', remove: true",
                 "aggregate: 'c', cursor: {}, pipeline: [{$out: 'c'}]")) {
             try (Connection attacker = beginAsEvil(TRIGGER)) {
-                CompletableFuture<String> refusal = CompletableFuture.supplyAsync(() -> assertRefused(
-                        () -> victimClient.getDatabase(victim).runCommand(json("{" + command + "}"))));
+                CompletableFuture<String> refusal = CompletableFuture.supplyAsync(() ->
+                        assertRefused(() -> victimClient.getDatabase(victim).runCommand(json("{" + command + "}"))));
                 Programs.await(
                         "the write waits",
                         () -> refusal.isDone()
@@ -266,8 +264,7 @@ class ForeignTriggersTest extends WithUsers {
 
     @ParameterizedTest
     @CsvSource({"ALL, true", "ALL, false", "REFERENCES (key), false"})
-    void when_code_is_newer_than_a_snapshot_then_its_transaction_fails(
-            String privilege, boolean grantIsOlder) {
+    void when_code_is_newer_than_a_snapshot_then_its_transaction_fails(String privilege, boolean grantIsOlder) {
         String grant = "GRANT " + privilege + " ON VICTIM.c TO EVIL";
         asVictim(grantIsOlder ? grant : "");
         try (ClientSession session = takeSnapshot()) {

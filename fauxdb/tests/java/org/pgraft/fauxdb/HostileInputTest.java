@@ -108,7 +108,9 @@ final class HostileInputTest extends WithServer {
         }
         assertEquals(
                 "Overflow",
-                send(Wire.message(nested.putInt(5).clear())).getString("codeName").getValue());
+                send(Wire.message(nested.putInt(5).clear()))
+                        .getString("codeName")
+                        .getValue());
         assertEquals(
                 15,
                 code(() -> items.updateOne(

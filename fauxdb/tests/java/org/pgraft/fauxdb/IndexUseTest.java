@@ -101,7 +101,13 @@ class IndexUseTest extends WithServer {
             lines.set(
                     i,
                     "%5d %5d %6d %6d %2d  %s"
-                            .formatted(cost.results(), cost.rows(), cost.buffers(), cost.calls(), cost.searches(), command));
+                            .formatted(
+                                    cost.results(),
+                                    cost.rows(),
+                                    cost.buffers(),
+                                    cost.calls(),
+                                    cost.searches(),
+                                    command));
             queries++;
         }
         assertTrue(queries >= 100);

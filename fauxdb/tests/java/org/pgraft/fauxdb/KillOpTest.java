@@ -188,7 +188,8 @@ final class KillOpTest extends WithSlowCommands {
         kill("{op: 'insert'}");
         for (Socket retry : List.of(killed, start(write.replace("lsid", "maxTimeMS: 1, lsid")))) {
             // A driver then reports the error of the first attempt.
-            assertEquals(BsonArray.parse("['NoWritesPerformed']"), Wire.reply(retry).get("errorLabels"));
+            assertEquals(
+                    BsonArray.parse("['NoWritesPerformed']"), Wire.reply(retry).get("errorLabels"));
         }
         Socket committing = start(commit);
         kill("{'command.commitTransaction': 1}");
@@ -272,11 +273,15 @@ final class KillOpTest extends WithSlowCommands {
                 MongoClient anonymous = MongoClients.create(SERVER.uri())) {
             CompletableFuture<Long> count = CompletableFuture.supplyAsync(secrets::estimatedDocumentCount);
             String counting = "'command.count': 'c'";
-            Programs.await("the count runs", () -> !operations(asVictim, counting).isEmpty());
+            Programs.await(
+                    "the count runs", () -> !operations(asVictim, counting).isEmpty());
             BsonDocument operation = operations(asVictim, counting).get(0);
 
             assertEquals(1, operations(asEvil, "$all: true").size());
-            assertEquals(1, all(asEvil.aggregate(pipeline("{$currentOp: {allUsers: true}}"))).size());
+            assertEquals(
+                    1,
+                    all(asEvil.aggregate(pipeline("{$currentOp: {allUsers: true}}")))
+                            .size());
             kill(asEvil, operation);
             assertEquals(13, code(() -> operations(anonymous.getDatabase("admin"), counting)));
             assertEquals(13, code(() -> kill(anonymous.getDatabase("admin"), operation)));

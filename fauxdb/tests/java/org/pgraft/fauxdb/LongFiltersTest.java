@@ -111,7 +111,8 @@ final class LongFiltersTest extends WithServer {
     @Test
     void when_two_long_lists_fit_one_index_then_it_is_not_searched_for_each_combination() {
         fill("{a: 1, b: 1}");
-        String filter = "{a: {$in: %s}, b: {$in: %s}}".formatted(list(400, i -> "" + i), list(400, i -> "'v" + i + "'"));
+        String filter =
+                "{a: {$in: %s}, b: {$in: %s}}".formatted(list(400, i -> "" + i), list(400, i -> "'v" + i + "'"));
         assertEquals(400, items.countDocuments(json(filter)));
         String sql = plan(filter).getString("sql").getValue();
         assertTrue(sql.contains("'a') COLLATE \"C\" = ANY") && !sql.contains("'b') COLLATE \"C\" = ANY"), sql);
@@ -145,7 +146,9 @@ final class LongFiltersTest extends WithServer {
         Filter counted = new Filter.Other(Path.ID, false, value -> tests.incrementAndGet() > 0);
         Filter filter = new Filter.Or(IntStream.range(0, 1200)
                 .<Filter>mapToObj(i -> new Filter.And(List.of(
-                        counted, FilterParser.in(Path.of("few"), List.of(1)), FilterParser.in(Path.of("a"), List.of(i)))))
+                        counted,
+                        FilterParser.in(Path.of("few"), List.of(1)),
+                        FilterParser.in(Path.of("a"), List.of(i)))))
                 .toList());
         assertTrue(filter.matches(new Document("few", 1).append("a", List.of(-1, 1100.0))));
         assertEquals(1, tests.get());

@@ -26,7 +26,8 @@ class PagesTest extends WithServer {
                 .map(i -> i * 7 % 300)
                 .mapToObj(id -> json("""
         {_id: %d, k: %s, s: %d, t: 'a%d', tags: ['x', 't%d'], u: %d, l: [{q: %d}, {q: 0}]}
-        """.formatted(id, id % 50 == 9 ? "[0, 1]" : id % 3, id % 4, id % 5, id % 30, id % 7, id * id % 41)))
+        """.formatted(
+                                id, id % 50 == 9 ? "[0, 1]" : id % 3, id % 4, id % 5, id % 30, id % 7, id * id % 41)))
                 .toList());
         documents("{k: 1, s: -1}", "{t: 1}", "{tags: 1, s: 1}", "{'l.q': 1}").forEach(LIST::createIndex);
     }
@@ -95,7 +96,11 @@ class PagesTest extends WithServer {
         items.insertMany(numbered(30, "a: [" + (usual == null ? condition : usual) + "]"));
         POSTGRES.sql("INSERT INTO " + table + " VALUES ('{\"_id\": -1, \"a\": [" + element + "]}')");
         assertEquals(
-                -1, items.find(json("{a: " + condition + "}")).first().getInt32("_id").getValue());
+                -1,
+                items.find(json("{a: " + condition + "}"))
+                        .first()
+                        .getInt32("_id")
+                        .getValue());
     }
 
     @Test

@@ -75,7 +75,10 @@ final class PatternsTest extends WithServer {
 
     @Test
     void when_the_temporary_directory_is_noexec_then_root_is_given_up_and_patterns_work(@TempDir Path directory) {
-        assumeTrue(Programs.run(List.of("sh", "-c", "unshare --mount true || true")).isEmpty(), "it can mount");
+        assumeTrue(
+                Programs.run(List.of("sh", "-c", "unshare --mount true || true"))
+                        .isEmpty(),
+                "it can mount");
         items.insertOne(json("{s: 'abc'}"));
         String script = """
             mount -t tmpfs -o noexec tmpfs "$0"
@@ -93,8 +96,8 @@ final class PatternsTest extends WithServer {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.createSymbolicLink(
                 directory.resolve("libpcre2-8.so.0"), Path.of(System.getProperty("java.home"), "lib", "libjimage.so"));
-        try (TestFauxdb instance =
-                        new TestFauxdb(List.of("env", "FAUXDB_JAVA_OPTIONS=-Djna.library.path=" + directory), POSTGRES);
+        try (TestFauxdb instance = new TestFauxdb(
+                        List.of("env", "FAUXDB_JAVA_OPTIONS=-Djna.library.path=" + directory), POSTGRES);
                 MongoClient client = instance.connect()) {
             // Java reports only the first attempt with its cause.
             for (int attempt = 0; attempt < 2; attempt++) {

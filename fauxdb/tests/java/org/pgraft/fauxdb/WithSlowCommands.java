@@ -94,8 +94,7 @@ abstract class WithSlowCommands extends WithUsers {
     static void awaitAtGate(int statements) {
         String sleeping = "SELECT 1 FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
         Programs.await(
-                statements + " statements wait",
-                () -> POSTGRES.sql(sleeping).size() == statements);
+                statements + " statements wait", () -> POSTGRES.sql(sleeping).size() == statements);
     }
 
     static void awaitMetric(String name, int value) {

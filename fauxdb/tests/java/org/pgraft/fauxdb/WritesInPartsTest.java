@@ -180,8 +180,8 @@ class WritesInPartsTest extends WithServer {
             session.withTransaction(() -> items.updateMany(session, json("{}"), json("{$inc: {n: 1}}")));
             // The session is from the pool of the driver, so other tests have used some numbers.
             long number = session.getServerSession().advanceTransactionNumber();
-            BsonDocument retryable = json(
-                    "{update: 'items', updates: [" + INCREMENT_ALL + "], txnNumber: NumberLong(" + number + ")}");
+            BsonDocument retryable =
+                    json("{update: 'items', updates: [" + INCREMENT_ALL + "], txnNumber: NumberLong(" + number + ")}");
             database.runCommand(session, retryable);
             database.runCommand(session, retryable);
         }
@@ -204,8 +204,7 @@ class WritesInPartsTest extends WithServer {
             awaitCount("{n: {$gt: 0}}", 4);
             holder.commit();
         }
-        assertReply(
-                "{n: 6, nModified: 4, upserted: [{index: 2, _id: 9}], writeErrors: [{index: 1, code: 2}]}", reply);
+        assertReply("{n: 6, nModified: 4, upserted: [{index: 2, _id: 9}], writeErrors: [{index: 1, code: 2}]}", reply);
         assertEquals(List.of(4L, 1L), List.of(count("{n: 1}"), count("{n: 7}")));
     }
 
@@ -244,7 +243,9 @@ class WritesInPartsTest extends WithServer {
     void when_a_later_statement_is_malformed_then_the_command_changes_nothing() {
         items.insertMany(numbered(2, "n: 0"));
         onUpdate("PERFORM pg_sleep(0.03)");
-        assertEquals(0, update(INCREMENT_ALL + ", {u: {}}", "").join().getNumber("ok").intValue());
+        assertEquals(
+                0,
+                update(INCREMENT_ALL + ", {u: {}}", "").join().getNumber("ok").intValue());
         assertEquals(2, count("{n: 0}"));
     }
 

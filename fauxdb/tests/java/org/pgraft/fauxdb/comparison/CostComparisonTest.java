@@ -96,9 +96,10 @@ final class CostComparisonTest {
                     () -> Stream.concat(ProcessHandle.of(fauxdb.pid()).stream(), postmaster.children()));
             Server theirs = new Server(mongodb.database("costs"), () -> Stream.of(mongodb.process()));
             List<BsonDocument> documents = documents();
-            Stream.of(ours, theirs).forEach(server -> server.database
-                    .getCollection("items", BsonDocument.class)
-                    .insertMany(documents));
+            Stream.of(ours, theirs)
+                    .forEach(server -> server.database
+                            .getCollection("items", BsonDocument.class)
+                            .insertMany(documents));
             for (int i = 0; i < QUERIES; i++) {
                 if (i % QUERIES_PER_SET_OF_INDEXES == 0) {
                     BsonArray indexes = grammar.document("indexes").getArray("indexes");

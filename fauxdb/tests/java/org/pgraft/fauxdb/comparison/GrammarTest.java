@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 /** {@link DifferentialTest} covers what the compatibility page promises, and excuses only what it names. */
 final class GrammarTest {
     /** They are random, read the clock, write elsewhere, or need a special index or server. Other tests have them. */
-    private static final Set<String> ELSEWHERE = Set.of(
-            ("$rand $currentDate $out $merge $text $meta $near $nearSphere $geoWithin $geoIntersects $geoNear"
+    private static final Set<String> ELSEWHERE =
+            Set.of(("$rand $currentDate $out $merge $text $meta $near $nearSphere $geoWithin $geoIntersects $geoNear"
                             + " $documents $collStats $indexStats $currentOp $changeStream $natural $clusterTime")
                     .split(" "));
 

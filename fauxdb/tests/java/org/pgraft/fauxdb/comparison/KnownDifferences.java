@@ -62,11 +62,13 @@ final class KnownDifferences {
             new Difference(
                     "`$dateAdd` before 1970",
                     // Only a computed start can be that early, and have milliseconds.
-                    found -> found.command.matches(".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
-                            && found.equalWith("\\d", "")),
+                    found ->
+                            found.command.matches(".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
+                                    && found.equalWith("\\d", "")),
             new Difference(
                     "`$round` of an int near its limit",
-                    found -> found.command.contains("$round") && found.ours.toString().contains("NumberLong(\"-21")),
+                    found -> found.command.contains("$round")
+                            && found.ours.toString().contains("NumberLong(\"-21")),
             new Difference("NaN as a limit", found -> found.ours.message().contains("actual value 'NaN'")),
             new Difference(
                     "`$toString` of binary data", found -> found.ours.message().contains("binData to string")),
@@ -79,7 +81,8 @@ final class KnownDifferences {
                     found -> found.bothSucceed()
                             && found.command.matches(".*\"connectToField\": \"m\\..*")
                             && found.theirs.result().contains("null")
-                            && found.theirs.result().length() < found.ours.result().length()),
+                            && found.theirs.result().length()
+                                    < found.ours.result().length()),
             new Difference(
                     "The order of fields in a pipeline",
                     found -> found.command.matches(".*\"\\$(set|addFields|lookup|graphLookup|setField)\".*")

@@ -56,8 +56,9 @@ public record Cost(long results, long rows, long buffers, long calls, long searc
             BsonDocument reply = database.runCommand(session, command, BsonDocument.class);
             meter.insertOne(session, new BsonDocument("_id", new BsonInt32(1)));
             List<BsonDocument> readings = meter.find(session).into(new ArrayList<>());
-            ToLongFunction<String> used = name -> readings.get(1).getNumber(name).longValue()
-                    - readings.get(0).getNumber(name).longValue();
+            ToLongFunction<String> used =
+                    name -> readings.get(1).getNumber(name).longValue()
+                            - readings.get(0).getNumber(name).longValue();
             return new Cost(
                     results(reply),
                     used.applyAsLong("rows"),

@@ -32,7 +32,8 @@ import org.pgraft.fauxdb.query.Variables;
 /** A statement from a template is exactly the one that its query would get without it. */
 class TemplateTest {
     private static final Pattern HOLE = Pattern.compile("[?]");
-    private static final List<String> VALUES = List.of("""
+    private static final List<String> VALUES =
+            List.of("""
         0|1|1|-2.5|1e300|NaN|Infinity|NumberDecimal('2.50')|100032|899968|null|undefined|true|false|''|'a'|'a'|'100032'\
         |'\\u0000'|'%s'|new Date(5)|new Date(999999999999999)|ObjectId('ff0000000000000000000000')|BinData(0, 'AQ==')\
         |UUID('00112233-4455-6677-8899-aabbccddeeff')|Timestamp(1, 2)|MinKey|[1]|{x: 1}\
@@ -104,8 +105,8 @@ class TemplateTest {
                 }
             }
         }
-        QueryShape usual = QueryShape.of(
-                query(filter.replaceFirst("[?]", "1").replace("?", "2"), sort, 0, 10), Selection.ALL);
+        QueryShape usual =
+                QueryShape.of(query(filter.replaceFirst("[?]", "1").replace("?", "2"), sort, 0, 10), Selection.ALL);
         assertEquals(reused, usual != null && Template.of(collection, usual) != null);
     }
 
@@ -117,10 +118,13 @@ class TemplateTest {
             template = entry(collection, query).template(collection, QueryShape.of(query, Selection.ALL));
         }
         assertNotNull(template);
-        Sql first = template.statement(Attempt.FIRST_ROW, query("{a: 1}", "{}", 0, 1).filter());
-        Sql second = template.statement(Attempt.FIRST_ROW, query("{a: 2}", "{}", 0, 1).filter());
+        Sql first = template.statement(
+                Attempt.FIRST_ROW, query("{a: 1}", "{}", 0, 1).filter());
+        Sql second = template.statement(
+                Attempt.FIRST_ROW, query("{a: 2}", "{}", 0, 1).filter());
         assertSame(first.text(), second.text());
-        assertTrue(first.text().startsWith(collection.namespace().guard(Sql.of("")).text()));
+        assertTrue(
+                first.text().startsWith(collection.namespace().guard(Sql.of("")).text()));
     }
 
     @Test
