@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -102,7 +103,7 @@ public final class FilterParser {
                     !name.startsWith("$") || Path.isReferenceField(name)
                             ? field(Path.of(name), value)
                             : switch (name) {
-                                case "$and" -> new Filter.And(documents(name, value));
+                                case "$and" -> allOf(documents(name, value));
                                 case "$or" -> new Filter.Or(documents(name, value));
                                 case "$nor" -> new Filter.Not(new Filter.Or(documents(name, value)));
                                 case "$expr" -> expr(value);
@@ -115,6 +116,22 @@ public final class FilterParser {
                             });
         }
         return parts.size() == 1 ? parts.get(0) : new Filter.And(parts);
+    }
+
+    /** All {@code $ne} and {@code $nin} of one field become one list, whose cost hardly depends on its length. */
+    private static Filter allOf(List<Filter> conditions) {
+        List<Filter> parts = new ArrayList<>();
+        Map<Path, List<Object>> excluded = new LinkedHashMap<>();
+        for (Filter condition : conditions) {
+            if (condition instanceof Filter.Not not && not.part() instanceof Filter.In in) {
+                excluded.computeIfAbsent(in.path(), path -> new ArrayList<>()).addAll(in.values());
+            } else {
+                parts.add(condition);
+            }
+        }
+        // They come first, because they can keep a document from an $expr that would fail.
+        excluded.forEach((path, values) -> parts.add(0, new Filter.Not(in(path, values))));
+        return new Filter.And(parts);
     }
 
     private static Filter always(String operator, Object value) {

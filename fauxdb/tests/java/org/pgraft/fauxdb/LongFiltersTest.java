@@ -70,6 +70,16 @@ final class LongFiltersTest extends WithServer {
     }
 
     @Test
+    void when_many_conditions_exclude_values_of_a_field_then_they_are_one_list() {
+        fill("{a: 1}");
+        String filter = "{$and: " + list(300, i -> "{a: {$ne: " + i + "}}") + "}";
+        assertEquals(700, items.countDocuments(json(filter)));
+        String plan = plan(filter).get("plan").toString();
+        assertFalse(plan.split("fauxdb.key|CASE", -1).length > 100, plan);
+        assertEquals(700, rowsFromPostgres(plan(filter)));
+    }
+
+    @Test
     void when_an_index_searches_a_long_list_then_only_its_documents_are_examined() {
         fill("{a: 1}", "{list: 1}");
         for (String field : List.of("_id", "a", "list")) {
