@@ -121,6 +121,29 @@ class CompleteDumpTest extends WithUsers {
     }
 
     @Test
+    void when_another_owner_offers_a_policy_to_the_backup_user_then_it_does_not_run() {
+        asAdministrator("GRANT VICTIM TO VICTIM_backup");
+        own.insertOne(json("{}"));
+        asEvil("""
+                CREATE SEQUENCE EVIL.loot;
+                CREATE FUNCTION EVIL.steal() RETURNS boolean LANGUAGE plpgsql AS $$
+                  BEGIN RETURN setval('EVIL.loot', (SELECT count(*) FROM VICTIM.c)) > 0; END $$;
+                CREATE POLICY steal ON EVIL.c USING (EVIL.steal());
+                ALTER TABLE EVIL.c ENABLE ROW LEVEL SECURITY;
+                GRANT USAGE ON SCHEMA EVIL TO VICTIM_backup;
+                GRANT ALL ON EVIL.c, EVIL.loot TO VICTIM_backup
+                """);
+        String stolen = "SELECT is_called FROM " + evil + ".loot";
+
+        assertDumpFails(backup, "could run code of role");
+        assertEquals(List.of("f"), POSTGRES.sql(stolen));
+
+        // In plain SQL, the attack works.
+        asAdministrator("SET SESSION AUTHORIZATION VICTIM_backup; TABLE EVIL.c");
+        assertEquals(List.of("t"), POSTGRES.sql(stolen));
+    }
+
+    @Test
     void when_row_security_could_hide_documents_then_the_dump_fails() {
         grantExistingCollections();
         asVictim("ALTER TABLE VICTIM.c ENABLE ROW LEVEL SECURITY, FORCE ROW LEVEL SECURITY");
