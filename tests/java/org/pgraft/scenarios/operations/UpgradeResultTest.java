@@ -305,7 +305,7 @@ final class UpgradeResultTest extends UpgradeFixture {
 
     private void assumeIcu() throws Exception {
         assumeTrue(
-                primary.truth("SELECT EXISTS (SELECT FROM pg_collation WHERE collprovider = 'i')"),
+                primary.truth("SELECT EXISTS (SELECT FROM pg_collation WHERE collname = 'en-x-icu')"),
                 "this PostgreSQL was built without ICU");
     }
 }
