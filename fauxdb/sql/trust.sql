@@ -192,7 +192,8 @@ BEGIN
                                         AND strpos(indexrelid::regclass::text, substr(t.tgname, 6, 9)) > 0)
             THEN 'Drop the unique indexes of the collection, and create them again.'
             WHEN reserved
-            THEN 'Copy the documents to a new collection, create its indexes, and rename it with dropTarget.'
+            THEN 'Stop all writes by SQL. Copy the documents to a new collection with the same options, indexes and'
+                 ' grants. Compare the counts, and then rename it with dropTarget.'
             ELSE format('Run DROP TRIGGER %1$I ON %2$s. If you wrote this trigger, create it again from your own'
                         ' source, with a function that you own. Confirm it in the same transaction with'
                         ' ALTER TABLE %2$s ENABLE ALWAYS TRIGGER %1$I.', t.tgname, t.tgrelid::regclass) END;
@@ -218,7 +219,8 @@ BEGIN
             IF fauxdb.trusts(other.relowner) IS NOT TRUE THEN
                 RAISE 'a write could run code of role "%", who owns the table %',
                         pg_get_userbyid(other.relowner), other.oid::regclass
-                    USING ERRCODE = 'insufficient_privilege', HINT = 'Ask an administrator to remove that table.';
+                    USING ERRCODE = 'insufficient_privilege',
+                          HINT = 'Ask an administrator to detach that table if you do not expect it.';
             END IF;
         END LOOP;
         confirmed := false;

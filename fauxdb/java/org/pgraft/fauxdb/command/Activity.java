@@ -78,7 +78,7 @@ public final class Activity {
         operation.cancellation.end();
     }
 
-    /** Cancels the commands of users who have lost their access. Nobody else could end them. */
+    /** Cancels the commands of users who have lost their access. Other users cannot end them. */
     public void cancelLoggedOut(Accounts accounts) {
         for (Operation operation : inProgress) {
             Account account = operation.client.account;

@@ -61,7 +61,7 @@ final class LockWaits {
      * What only one write at a time waits for in PostgreSQL. The writers of one document leave the other places free.
      * All batches on a collection have the same target, because they could deadlock again.
      *
-     * @param user anybody can name a collection, so users do not share targets
+     * @param user any user can name a collection, so users do not share targets
      * @param documents a hash, because a filter can be large. A collision only shortens a wait
      */
     private record Target(String user, int documents) {
@@ -77,8 +77,8 @@ final class LockWaits {
     private final Set<Target> waiting = new HashSet<>();
 
     /**
-     * The documents for which a first attempt has waited in vain, until a write of them succeeds. Their further writers
-     * skip that wait. Together, they would occupy all threads of their user.
+     * The documents for which a first attempt has timed out, until a write of them succeeds. Their further writers skip
+     * that wait. Together, they would occupy all threads of their user.
      */
     private final Set<Target> held = ConcurrentHashMap.newKeySet();
 

@@ -67,7 +67,7 @@ public final class Collection {
         return definition;
     }
 
-    /** Tells the table from a later one with the same name. It keeps its name until the transaction ends. */
+    /** Distinguishes the table from a later one with its name. It keeps the name until the transaction ends. */
     public long oid() {
         return query(Sql.of("SELECT ?::text::regclass::oid", table), row -> row.getLong(1))
                 .get(0);

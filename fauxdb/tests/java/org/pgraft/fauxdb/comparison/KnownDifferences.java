@@ -4,6 +4,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.bson.BsonArray;
 import org.bson.BsonDocument;
 import org.bson.BsonValue;
@@ -11,9 +13,31 @@ import org.pgraft.fauxdb.comparison.Player.Outcome;
 
 /** The differences that docs/compatibility.md names. */
 final class KnownDifferences {
+    private static final Pattern LONG = Pattern.compile("NumberLong\\(\"?(-?\\d+)");
+
     record Case(String command, Outcome theirs, Outcome ours) {
         boolean bothSucceed() {
             return theirs.result() != null && ours.result() != null;
+        }
+
+        /** Whether the results differ only in longs, each by 1,000 milliseconds. */
+        boolean isOneSecondApart() {
+            if (!equalWith(LONG.pattern(), "")) {
+                return false;
+            }
+            List<Long> expected = longs(theirs);
+            List<Long> actual = longs(ours);
+            return expected.size() == actual.size()
+                    && IntStream.range(0, actual.size())
+                            .mapToLong(i -> Math.abs(expected.get(i) - actual.get(i)))
+                            .allMatch(distance -> distance == 0 || distance == 1000);
+        }
+
+        private static List<Long> longs(Outcome outcome) {
+            return LONG.matcher(outcome.result())
+                    .results()
+                    .map(found -> Long.valueOf(found.group(1)))
+                    .toList();
         }
 
         /** Whether the results are equal after a replacement in both. */
@@ -62,9 +86,9 @@ final class KnownDifferences {
             new Difference(
                     "`$dateAdd` before 1970",
                     // Only a computed start can be that early, and have milliseconds.
-                    found ->
-                            found.command.matches(".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
-                                    && found.equalWith("\\d", "")),
+                    found -> found.command.matches(
+                                    ".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
+                            && (found.equalWith("\\d\\d\\.\\d{3}Z|new Date\\(-\\d+", "") || found.isOneSecondApart())),
             new Difference(
                     "`$round` of an int near its limit",
                     found -> found.command.contains("$round")
