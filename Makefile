@@ -50,8 +50,9 @@ export PGRAFT_TARGET := $(CURDIR)/$(TARGET)
 
 .DEFAULT_GOAL := all
 .PHONY: all install uninstall installcheck unit simulations regress it guard long chaos assertions mutations bench \
-	check check-release test-classes matrix coverage format lint analyze reference site demo demo-picture \
-	deb rpm sbom chart kubernetes arm64 release reproducible soak clean headers help FORCE require-server require-jdk
+	bench-publish check check-release test-classes matrix coverage format lint analyze reference site \
+	demo demo-picture deb rpm sbom chart kubernetes arm64 release reproducible soak clean headers help FORCE \
+	require-server require-jdk
 
 ##@ Start here
 
@@ -195,22 +196,18 @@ mutations: all ## check that the fault tests detect known bugs (MUTATION=name, s
 	@PGRAFT_TEST_BACKEND=namespaces tests/with_servers $(MAVEN) test -Dtest.groups=mutations \
 		-Dtest.excludedGroups= $(if $(MUTATION),-Dpgraft.mutation=$(MUTATION))
 
-# Options: PARTS=puts,gets,tls,footprint,starts,outages,growth,curves,failovers,cloud,work,large,fencing,idle,
-# upgrades,debian
-# RUN_SECONDS=5 RUNS=3 OUTAGES=30 SETTINGS="name=value;…" WRITE_DOCS=1
-# For PARTS=failovers: CAUSES=kill,first_kill,lowest_ttl,loaded_kill,switchover,
-# pooled_switchover,isolation,freeze,backend_crash,engine_crash,standbys_restart,pause,disk_stall,connection_reset,
-# busy_core,cpu_quota,packet_loss,standbys_pause;
-# PATRONI=0 compares with Patroni's last results, without running it
-# For PARTS=upgrades: NEXT_PG_CONFIG=/path/to/pg_config MEGABYTES=5000 TABLES=5000
+# tests/bench/README.md lists the parts, the causes and the other options.
 bench: all ## measure the performance, compared with etcd and Patroni (PARTS=name,name, CAUSES=name,name)
 	@tests/bench/run $(MAVEN) test -Dtest.groups=bench -Dtest.excludedGroups= \
 		$(if $(PARTS),-Dpgraft.bench.parts=$(PARTS)) $(if $(CAUSES),-Dpgraft.bench.causes=$(CAUSES)) \
 		$(if $(RUN_SECONDS),-Dpgraft.bench.seconds=$(RUN_SECONDS)) \
 		$(if $(RUNS),-Dpgraft.bench.repetitions=$(RUNS)) $(if $(OUTAGES),-Dpgraft.bench.outages=$(OUTAGES)) \
-		$(if $(SETTINGS),-Dpgraft.bench.settings='$(SETTINGS)') $(if $(WRITE_DOCS),-Dpgraft.bench.docs=true) \
+		$(if $(SETTINGS),-Dpgraft.bench.settings='$(SETTINGS)') \
 		$(if $(MEGABYTES),-Dpgraft.bench.megabytes=$(MEGABYTES)) $(if $(TABLES),-Dpgraft.bench.tables=$(TABLES)) \
 		-Dpgraft.bench.output=$(PGRAFT_TARGET)/bench
+
+bench-publish: all ## measure the figures of README.md and the manual in one run, and write them; 75 minutes
+	@tests/bench/publish
 
 chart: ## lint and render the Helm chart
 	@tests/kubernetes/render
@@ -247,7 +244,7 @@ lint: all ## check the layout of all sources, the scripts and the man pages
 		$(addprefix packaging/container/,entrypoint first-start health pooler *.sh) \
 		$(addprefix packaging/installed/,class_archive pgraft prepare_jvm require_unused trial_start) \
 		tests/with_servers tests/when_idle tests/patched_build tests/kubernetes/node tests/kubernetes/render \
-		tests/newer/package tests/other_release tests/shares tests/matrix/other_releases.sh \
+		tests/bench/publish tests/newer/package tests/other_release tests/shares tests/matrix/other_releases.sh \
 		$(addprefix tests/,analyze check hardening style docs/answer docs/servers docs/systemctl pooler/pgbench) \
 		$(addprefix tests/container/,build package images.sh) tests/releases/boot \
 		$(addprefix tests/matrix/,compile several_releases) tests/ansible/build \

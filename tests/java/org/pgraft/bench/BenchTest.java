@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.harness.LogsOnFailure;
 
-/** "make bench": measures the store for tests/bench/README.md. Missed targets do not fail the test. */
+/** "make bench": measures the store. Missed targets do not fail the test. */
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class BenchTest {
@@ -52,7 +52,7 @@ final class BenchTest {
             assertFalse(bench.rows().isEmpty() && curves.isEmpty(), "nothing was measured");
             curves.forEach(curve -> plots.addAll(curve.plots()));
             String conditions = Machine.describe(bench.cluster().node(1).host(), fsyncs) + " " + options.runs();
-            Report.write("", conditions, bench.rows(), curves, plots);
+            Report.write("store", conditions, bench.rows(), curves, plots);
         }
     }
 }

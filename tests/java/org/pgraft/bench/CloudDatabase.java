@@ -22,9 +22,11 @@ import org.pgraft.node.runtime.EngineThreads;
 
 /** Measures switchovers, crashes and checkpoints in a {@link CloudCluster}, with pgraft and with Patroni. */
 final class CloudDatabase {
-    static final String PART = "cloud";
-    static final int RUNS = 10;
-    static final int PATRONI_RUNS = 3;
+    /** The part with a switchover and a crash, each between reads. */
+    static final String OUTAGES = "cloud";
+
+    /** The part with a switchover, the minute after it, and a checkpoint. */
+    static final String CHECKPOINTS = "checkpoints";
 
     private static final int AFTER_SECONDS = 60;
     private static final int READ_SECONDS = 10;
@@ -52,21 +54,21 @@ final class CloudDatabase {
     }
 
     /** Measures, and adds the rows. */
-    static void run(FailoverBench bench, int runs) throws Exception {
+    static void run(FailoverBench bench, String part, int runs) throws Exception {
         Map<String, Figure> ours = new LinkedHashMap<>();
         Map<String, Figure> patroni = new HashMap<>();
-        // First the shorter part, so that an unsuitable installation of Patroni does not cost an hour.
+        // Patroni is first, so that an unsuitable installation is noticed early.
         if (PatroniCluster.obstacle().isEmpty()) {
             bench.measurePatroni(1, PatroniCluster.Timeouts.DEFAULT, CloudCluster.SETTINGS, clusters -> {
                 CloudDatabase database = new CloudDatabase(bench, clusters.get(0), patroni);
-                database.measure(Math.min(runs, PATRONI_RUNS), database::switchOver);
+                database.measure(part, runs, database::switchOver);
             });
         }
         bench.measure(CloudCluster.SETTINGS, cluster -> {
             CloudDatabase database = new CloudDatabase(bench, cluster, ours);
             database.measureTiny(runs);
             try (TestPooler pooler = TestPooler.started(cluster)) {
-                database.measure(runs, () -> database.switchOverWith(pooler));
+                database.measure(part, runs, () -> database.switchOverWith(pooler));
             }
         });
         ours.forEach((name, figure) -> {
@@ -91,19 +93,25 @@ final class CloudDatabase {
         }
     }
 
-    private void measure(int runs, EngineThreads.Action switchover) throws Exception {
+    private void measure(String part, int runs, EngineThreads.Action switchover) throws Exception {
         CloudCluster.measure(cluster, cloud -> {
             for (int run = 0; run < runs; run++) {
-                double rate = cloud.underLoad(updates -> {
-                    switchover.run();
-                    // The new primary has had the load for a minute.
-                    checkpoint();
-                });
-                add("load before the events", Row.NO_LIMIT, "updates/s", rate);
-                cloud.underLoad(updates -> withReads(cloud, updates, Cause.SWITCHOVER));
-                cloud.underLoad(updates -> withReads(cloud, updates, Cause.KILL));
+                if (part.equals(OUTAGES)) {
+                    underLoad(cloud, updates -> withReads(cloud, updates, Cause.SWITCHOVER));
+                    underLoad(cloud, updates -> withReads(cloud, updates, Cause.KILL));
+                } else {
+                    underLoad(cloud, updates -> {
+                        switchover.run();
+                        // The new primary has had the load for a minute.
+                        checkpoint();
+                    });
+                }
             }
         });
+    }
+
+    private void underLoad(CloudCluster cloud, FailoverBench.Measurement<RandomRows> event) throws Exception {
+        add("load before the events", Row.NO_LIMIT, "updates/s", cloud.underLoad(event));
     }
 
     private void add(String name, double limit, String unit, double value) {

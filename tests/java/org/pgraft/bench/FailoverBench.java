@@ -27,6 +27,7 @@ final class FailoverBench {
     private final double fsyncsPerSecond;
     private final List<String> rows = new ArrayList<>();
     private String machine = "";
+    private String patroni = "";
 
     FailoverBench(String part, Options options) throws IOException {
         this.part = part;
@@ -62,6 +63,7 @@ final class FailoverBench {
                 Collections.nCopies(count, all(settings)), each -> PatroniCluster.started(timeouts, each));
         try {
             machine = Machine.describe(clusters.get(0).cluster().node(1).host(), fsyncsPerSecond);
+            patroni = " " + clusters.get(0).versions() + ".";
             measurement.run(clusters);
         } catch (Exception | Error e) {
             for (int i = 0; i < count; i++) {
@@ -126,6 +128,6 @@ final class FailoverBench {
 
     /** Describes the machine and the programs. */
     String conditions() {
-        return machine;
+        return machine + patroni;
     }
 }

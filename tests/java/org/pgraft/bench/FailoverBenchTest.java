@@ -10,11 +10,13 @@ import java.util.Set;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pgraft.harness.CloudDisk;
 import org.pgraft.harness.LogsOnFailure;
 import org.pgraft.releases.TimedUpgrades;
 
-/** "make bench": measures failover for tests/bench/README.md. Missed targets do not fail the test. */
+/** "make bench": measures failover. Missed targets do not fail the test. */
 @Tag("bench")
 @ExtendWith(LogsOnFailure.class)
 final class FailoverBenchTest {
@@ -27,7 +29,8 @@ final class FailoverBenchTest {
             FENCING,
             UpgradePauses.PART,
             DEBIAN,
-            CloudDatabase.PART,
+            CloudDatabase.OUTAGES,
+            CloudDatabase.CHECKPOINTS,
             HeavyWork.PART,
             IdleDatabase.PART,
             LargeClusters.PART);
@@ -42,9 +45,9 @@ final class FailoverBenchTest {
     void when_the_outages_are_measured_then_the_report_is_written() throws Exception {
         Options options = options(Failovers.PART);
         List<Cause> failed = new ArrayList<>();
+        FailoverBench bench = new FailoverBench(Failovers.PART, options);
         for (Cause cause : options.causes()) {
             try {
-                FailoverBench bench = new FailoverBench(Failovers.PART, options);
                 if (cause.falseAlarm.isPresent()) {
                     new FalseAlarms(bench, cause).run();
                 } else if (cause == Cause.POOLED_SWITCHOVER) {
@@ -52,7 +55,7 @@ final class FailoverBenchTest {
                 } else {
                     new Failovers(bench, cause).run();
                 }
-                FailoverResult.report();
+                Report.write(Failovers.PART, bench.conditions(), bench.rows(), List.of(), List.of());
             } catch (InterruptedException e) {
                 throw e;
             } catch (Exception | AssertionError e) {
@@ -80,18 +83,15 @@ final class FailoverBenchTest {
         Report.write(UpgradePauses.PART, bench.conditions() + " " + pauses.runs(), bench.rows(), List.of(), List.of());
     }
 
-    @Test
-    void when_a_database_on_cloud_disks_is_measured_then_the_report_is_written() throws Exception {
-        FailoverBench bench = new FailoverBench(CloudDatabase.PART, options(CloudDatabase.PART));
+    @ParameterizedTest
+    @ValueSource(strings = {CloudDatabase.OUTAGES, CloudDatabase.CHECKPOINTS})
+    void when_a_database_on_cloud_disks_is_measured_then_the_report_is_written(String part) throws Exception {
+        FailoverBench bench = new FailoverBench(part, options(part));
         assumeTrue(CloudDisk.obstacle().isEmpty(), () -> CloudDisk.obstacle().orElseThrow());
-        int runs = bench.options().repetitions(CloudDatabase.RUNS);
-        CloudDatabase.run(bench, runs);
+        int runs = bench.options().repetitions();
+        CloudDatabase.run(bench, part, runs);
         Report.write(
-                CloudDatabase.PART,
-                bench.conditions() + " Runs of each event: " + runs + ".",
-                bench.rows(),
-                List.of(),
-                List.of());
+                part, bench.conditions() + " Runs of each event: " + runs + ".", bench.rows(), List.of(), List.of());
     }
 
     @Test

@@ -2,7 +2,6 @@ package org.pgraft.bench;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -21,18 +20,19 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * Measures how long no commit succeeds after one cause, compared with the last result of Patroni, and when an isolated
+ * Measures how long no commit succeeds after one cause, compared with Patroni, and when an isolated
  * primary stops its work.
  */
 final class Failovers {
     /** The part of the measurements. */
     static final String PART = "failovers";
 
-    static final int RUNS = 50;
+    static final int RUNS = 10;
+    private static final String PATRONI = "Patroni";
     private static final int ISOLATIONS = 10;
 
     /** Each needs a new cluster, and its rest. */
-    private static final int FIRST_KILLS = 5;
+    private static final int FIRST_KILLS = 3;
 
     private static final int REST_MINUTES = 3;
 
@@ -50,11 +50,11 @@ final class Failovers {
     /** Five crashes in a minute. */
     private static final long BACKEND_CRASH_NANOS = TimeUnit.SECONDS.toNanos(12);
 
-    /** Most of an outage, Patroni waits for timeouts. One cluster after the other would take hours. */
+    /**
+     * Most of an outage, Patroni waits for timeouts, so several clusters can run at the same time. A switchover has no
+     * timeouts, and gets the whole machine.
+     */
     private static final int PATRONI_CLUSTERS = 5;
-
-    /** A switchover has no timeouts, so it takes longer on a busy machine. */
-    private static final int PATRONI_CLUSTERS_FOR_SWITCHOVERS = 2;
 
     /** The duration of the primary lease with the default settings. */
     private static final double LEASE_SECONDS = 0.3;
@@ -83,10 +83,15 @@ final class Failovers {
      */
     private record Outage(FailoverCluster cluster, TableLoad.Gap gap, double repair) {}
 
-    /** Measures, and saves the result. */
+    /** Measures, and adds the rows. */
     void run() throws Exception {
         if (cause == Cause.LOWEST_TTL) {
-            measurePatroni();
+            List<Double> gaps = measurePatroni();
+            if (!gaps.isEmpty()) {
+                String what = title(runs) + "time without commits";
+                bench.add(Row.reference(what + ", median", Sample.median(gaps), "s", PATRONI));
+                bench.add(Row.reference(what + ", worst", Collections.max(gaps), "s", PATRONI));
+            }
             return;
         }
         List<Outage> outages = new ArrayList<>();
@@ -97,7 +102,7 @@ final class Failovers {
                     outages.addAll(measure(List.of(cluster), 1));
                 });
             }
-            save(outages);
+            addRows(outages, List.of());
             return;
         }
         bench.measure(LOG, cluster -> {
@@ -116,52 +121,23 @@ final class Failovers {
         if (outages.isEmpty()) {
             return;
         }
-        try {
-            if (cause.isCompared()) {
-                measurePatroni();
-            }
-        } finally {
-            // an error of Patroni must not discard the result of pgraft
-            save(outages);
-        }
+        addRows(outages, cause.isCompared() ? measurePatroni() : List.of());
     }
 
-    /** Replaces the saved result of Patroni, if it can run. */
-    private void measurePatroni() throws Exception {
+    /** Returns Patroni's times without commits; none if it cannot run. */
+    private List<Double> measurePatroni() throws Exception {
+        List<Double> gaps = new ArrayList<>();
         Optional<String> obstacle = PatroniCluster.obstacle();
         if (obstacle.isPresent()) {
             System.out.println("Patroni is not measured: " + obstacle.get());
-            return;
+            return gaps;
         }
         bench.measurePatroni(
-                cause == Cause.SWITCHOVER ? PATRONI_CLUSTERS_FOR_SWITCHOVERS : PATRONI_CLUSTERS,
+                cause == Cause.SWITCHOVER ? 1 : PATRONI_CLUSTERS,
                 cause == Cause.LOWEST_TTL ? PatroniCluster.Timeouts.LOWEST : PatroniCluster.Timeouts.DEFAULT,
                 LOG,
-                clusters -> savePatroni(clusters.get(0).versions(), gaps(measure(clusters, runs))));
-    }
-
-    private void savePatroni(String versions, List<Double> gaps) throws IOException {
-        String label = cause.label + ", Patroni (" + runs + " outages)";
-        Path directory = FailoverResult.patroniDirectory(Report.results(PART));
-        if (cause == Cause.LOWEST_TTL) {
-            // No row of pgraft shows this result, so it has its own.
-            label = cause.label;
-            directory = Report.results(PART);
-            bench.add(Row.reference(
-                    title(runs) + "time without commits, median",
-                    Sample.roundedMedian(gaps),
-                    "s",
-                    FailoverResult.PATRONI));
-            bench.add(Row.reference(
-                    title(runs) + "time without commits, worst", Collections.max(gaps), "s", FailoverResult.PATRONI));
-        }
-        String conditions = LocalDate.now() + ", " + bench.conditions() + " " + versions + ".";
-        new FailoverResult(
-                        label,
-                        conditions,
-                        cause == Cause.LOWEST_TTL ? bench.rows() : List.of(),
-                        Map.of(FailoverResult.PATRONI, gaps))
-                .save(directory, cause);
+                clusters -> gaps.addAll(gaps(measure(clusters, runs))));
+        return gaps;
     }
 
     /** Measures equal clusters at the same time, until they have had enough outages together. */
@@ -187,10 +163,9 @@ final class Failovers {
         return outages.stream().map(outage -> outage.gap().seconds()).toList();
     }
 
-    private void save(List<Outage> outages) throws IOException {
-        Path directory = Report.results(PART);
+    private void addRows(List<Outage> outages, List<Double> patroni) {
         String what = cause == Cause.STANDBYS_RESTART ? "their start until the next commit" : "time without commits";
-        add(what, cause.median, cause.worst, gaps(outages), FailoverResult.ofPatroni(directory, cause));
+        add(what, cause.median, cause.worst, gaps(outages), patroni);
         if (cause == Cause.KILL) {
             // the clusters of Patroni are repaired at the same time, which takes longer than on an idle machine
             add(
@@ -198,24 +173,18 @@ final class Failovers {
                     Row.NO_LIMIT,
                     15,
                     outages.stream().map(Outage::repair).toList(),
-                    Optional.empty());
+                    List.of());
         }
-        new FailoverResult(
-                        cause.label,
-                        LocalDate.now() + ", " + bench.conditions(),
-                        bench.rows(),
-                        Map.of("pgraft", gaps(outages)))
-                .save(directory, cause);
     }
 
     /** Begins the name of a row. */
     private String title(int count) {
-        return cause.label + " (" + count + " outages, " + LocalDate.now() + "): ";
+        return cause.label + " (" + count + " outages): ";
     }
 
     /** Adds the median and the highest value. */
-    private void add(String what, double median, double worst, List<Double> values, Optional<FailoverResult> patroni) {
-        add(title(runs) + what + ", median", median, Sample::roundedMedian, values, patroni);
+    private void add(String what, double median, double worst, List<Double> values, List<Double> patroni) {
+        add(title(runs) + what + ", median", median, Sample::median, values, patroni);
         add(title(runs) + what + ", worst", worst, Collections::max, values, patroni);
     }
 
@@ -224,15 +193,10 @@ final class Failovers {
             double limit,
             ToDoubleFunction<List<Double>> figure,
             List<Double> values,
-            Optional<FailoverResult> patroni) {
+            List<Double> patroni) {
         double ours = figure.applyAsDouble(values);
         Row row = Row.limited(what, limit, ours, "s");
-        bench.add(patroni.map(other -> row.comparedWith(
-                        ours,
-                        figure.applyAsDouble(other.seconds().get(FailoverResult.PATRONI)),
-                        "s",
-                        "Patroni, " + other.date()))
-                .orElse(row));
+        bench.add(patroni.isEmpty() ? row : row.comparedWith(ours, figure.applyAsDouble(patroni), "s", PATRONI));
     }
 
     /** Waits until the next outage may begin. */

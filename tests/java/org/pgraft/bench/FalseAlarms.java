@@ -2,11 +2,9 @@ package org.pgraft.bench;
 
 import java.time.Duration;
 import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.stream.LongStream;
 import org.pgraft.harness.Await;
@@ -39,7 +37,7 @@ final class FalseAlarms {
         this.runs = bench.options().outages().orElse(Failovers.RUNS);
     }
 
-    /** Measures, and saves the result. */
+    /** Measures, and adds the rows. */
     void run() throws Exception {
         bench.measureWithFaultyDisks(Failovers.LOG, cluster -> {
             Optional<String> obstacle = alarm.obstacle(cluster);
@@ -57,13 +55,11 @@ final class FalseAlarms {
         if (gaps.isEmpty()) {
             return;
         }
-        String title = cause.label + " (" + runs + " times, " + LocalDate.now() + "): ";
+        String title = cause.label + " (" + runs + " times): ";
         bench.add(new Row(title + "new primaries", "0", replaced + " of " + runs, "", "", replaced == 0));
         bench.add(new Row(title + "sessions ended", "0", Integer.toString(endedSessions), "", "", endedSessions == 0));
         bench.add(new Row(title + "Raft elections", "", Long.toString(elections), "", "", null));
         bench.add(Row.figure(title + "time without commits, worst", Collections.max(gaps), "s"));
-        new FailoverResult(cause.label, LocalDate.now() + ", " + bench.conditions(), bench.rows(), Map.of())
-                .save(Report.results(Failovers.PART), cause);
     }
 
     private void inject(FailoverCluster cluster, TableLoad load, int run) throws Exception {

@@ -17,15 +17,13 @@ import org.pgraft.harness.Gnuplot;
  * @param logarithmic whether the x axis is logarithmic
  * @param series points (x, y) of each line, by name
  */
-public record Plot(String name, String axis, String what, boolean logarithmic, Map<String, List<double[]>> series)
-        implements Picture {
+public record Plot(String name, String axis, String what, boolean logarithmic, Map<String, List<double[]>> series) {
     private static final int COLUMNS = 3;
 
-    /** Draws the file with gnuplot. */
-    @Override
+    /** Draws the file in a directory. Returns false if gnuplot is not installed. */
     public boolean draw(Path directory) throws IOException, InterruptedException {
         Files.createDirectories(directory);
-        return Gnuplot.draw(data("line") + output(directory.resolve(file()), 720, 400) + commands("line"));
+        return Gnuplot.draw(data("line") + output(directory.resolve(name + ".svg"), 720, 400) + commands("line"));
     }
 
     /** Draws several diagrams into one file. Returns false if gnuplot is not installed. */
@@ -39,16 +37,6 @@ public record Plot(String name, String axis, String what, boolean logarithmic, M
             commands.append(plots.get(i).commands("plot" + i + "line"));
         }
         return Gnuplot.draw(data + output(svg, 600 * COLUMNS, 360 * rows) + commands + "unset multiplot\n");
-    }
-
-    @Override
-    public String file() {
-        return name + ".svg";
-    }
-
-    @Override
-    public String text() {
-        return what + " by " + axis;
     }
 
     private static String output(Path svg, int width, int height) {

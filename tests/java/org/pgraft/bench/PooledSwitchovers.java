@@ -1,11 +1,9 @@
 package org.pgraft.bench;
 
 import java.time.Instant;
-import java.time.LocalDate;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.Output;
@@ -41,7 +39,7 @@ final class PooledSwitchovers {
         this.runs = bench.options().outages().orElse(Failovers.RUNS);
     }
 
-    /** Measures, and saves the result. */
+    /** Measures, and adds the rows. */
     void run() throws Exception {
         bench.measure(Failovers.LOG, cluster -> {
             try (TestPooler pooler = TestPooler.prepared(cluster)) {
@@ -54,7 +52,7 @@ final class PooledSwitchovers {
                 for (int run = 1; run <= runs; run++) {
                     switchOver(cluster, pooler, run);
                 }
-                save(version.text().lines().findFirst().orElseThrow());
+                addRows();
             }
         });
     }
@@ -99,8 +97,8 @@ final class PooledSwitchovers {
         }
     }
 
-    private void save(String version) throws Exception {
-        String title = CAUSE.label + " (" + runs + " outages, " + LocalDate.now() + "): ";
+    private void addRows() {
+        String title = CAUSE.label + " (" + runs + " outages): ";
         String source = "time without commits of direct clients";
         double wait = Sample.median(waits);
         double gap = Sample.median(gaps);
@@ -115,11 +113,5 @@ final class PooledSwitchovers {
         bench.add(Row.compared(
                 title + "longest wait of a client, worst", Collections.max(waits), Collections.max(gaps), "s", source));
         bench.add(new Row(title + "errors of clients", "0", Integer.toString(errors), "", "", errors == 0));
-        new FailoverResult(
-                        CAUSE.label,
-                        LocalDate.now() + ", " + bench.conditions() + " " + version + ".",
-                        bench.rows(),
-                        Map.of())
-                .save(Report.results(Failovers.PART), CAUSE);
     }
 }

@@ -43,14 +43,4 @@ record Sample(long done, double seconds, double p50, double p99, double max) {
         int middle = sorted.size() / 2;
         return sorted.size() % 2 == 1 ? sorted.get(middle) : (sorted.get(middle - 1) + sorted.get(middle)) / 2;
     }
-
-    /**
-     * The median of times in hundredths of a second. Times are saved with this precision, so measured and saved times
-     * have the same median.
-     */
-    static double roundedMedian(List<Double> seconds) {
-        List<Double> hundredths =
-                seconds.stream().map(time -> (double) Math.round(100 * time)).toList();
-        return Math.round(median(hundredths)) / 100.0;
-    }
 }

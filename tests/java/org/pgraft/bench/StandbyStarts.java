@@ -10,7 +10,7 @@ import org.pgraft.harness.TestNode;
 record StandbyStarts(FailoverBench bench, FailoverCluster cluster) {
     private static final int RUNS = 5;
 
-    /** Three quarters of the 3.8 s that commit 33485d40 needed on a slow machine. */
+    /** On a slow machine. */
     private static final double TARGET_SECONDS = 2.85;
 
     void run() throws Exception {
