@@ -203,7 +203,7 @@ public record Members(List<MemberStatus> all) {
      *
      * @param absent whether a server is expected not to respond
      */
-    List<String> activities(Predicate<String> absent) {
+    List<Activity> activities(Predicate<String> absent) {
         final boolean primaryRestarts =
                 primary().filter(member -> member.hasRestart("restarting")).isPresent();
         return all.stream()
@@ -211,8 +211,9 @@ public record Members(List<MemberStatus> all) {
                 .filter(member -> !(member.is(ServerState.UNREACHABLE) && absent.test(member.name())))
                 .filter(member -> !(member.is(ServerState.CONNECTING) && primaryRestarts))
                 // Without a primary, all wait for the same.
-                .map(member -> (member.is(ServerState.WAITING) && primary().isEmpty() ? "" : member.name() + ": ")
-                        + member.activity())
+                .map(member -> member.is(ServerState.WAITING) && primary().isEmpty()
+                        ? new Activity(member.activity(), true)
+                        : Activity.of(member.name(), member))
                 .toList();
     }
 }

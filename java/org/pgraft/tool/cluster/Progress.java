@@ -24,6 +24,7 @@ public final class Progress {
 
     private final Output out;
     private final Supplier<Members> source;
+    private final ActivityFilter filter = new ActivityFilter();
     private Members last = new Members(List.of());
     private Predicate<String> absent = name -> false;
 
@@ -67,7 +68,7 @@ public final class Progress {
             if (condition.test(last)) {
                 return true;
             }
-            last.activities(absent).forEach(out::progress);
+            filter.lines(last.activities(absent), System.nanoTime()).forEach(out::progress);
             return false;
         });
     }

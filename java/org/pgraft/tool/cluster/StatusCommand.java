@@ -25,6 +25,7 @@ import picocli.CommandLine.Command;
             "With failover, the role is primary, standby or witness, and the lag is in bytes. Otherwise the"
                     + " role is leader, follower or learner, and the lag is in log entries. The values are"
                     + " those that the leader last measured. Unknown values are shown as -, in JSON as null.",
+            "A synchronous standby counts for commits, so it can take over without a loss.",
             "The problems that this server finds follow. pgraft doctor checks all servers, and says what to do.",
             "If the cluster cannot survive the failure of a server, the last line says why, and what to do."
         })
@@ -164,6 +165,7 @@ public final class StatusCommand extends ClusterCommand {
         }
         if (cluster.hasFailover()) {
             List.of("role", "state", "lag_bytes").forEach(copy);
+            row.put("synchronous", synchronous(member));
         } else {
             row.put("role", values.get("raft_role"));
             row.put("state", values.get("health"));
@@ -176,5 +178,14 @@ public final class StatusCommand extends ClusterCommand {
                     .forEach(copy);
         }
         return row;
+    }
+
+    /** Empty for a server that is no standby, and null if the role is unknown. */
+    private static String synchronous(MemberStatus member) {
+        final String role = member.row().text("role");
+        if (role == null) {
+            return null;
+        }
+        return !role.equals("standby") ? "" : member.row().is("synchronous") ? "yes" : "no";
     }
 }
