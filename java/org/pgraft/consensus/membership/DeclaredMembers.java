@@ -13,6 +13,7 @@ import org.pgraft.consensus.group.Member;
 import org.pgraft.node.protocol.Limits;
 import org.pgraft.node.runtime.EngineStatus.Health;
 import org.pgraft.node.runtime.EngineStatus.MemberStatus;
+import org.pgraft.node.runtime.NodeLabels;
 import org.pgraft.shared.os.ConfigException;
 import org.pgraft.shared.os.HostPort;
 
@@ -95,7 +96,8 @@ public record DeclaredMembers(Map<Integer, String> addresses) {
             final String listed = missing.remove(member.node());
             if (listed != null && !listed.equals(member.address())) {
                 throw new ConfigException(
-                        SETTING + " has another address for node " + member.node() + " than the cluster",
+                        SETTING + " has another address for " + NodeLabels.of(member.node(), status.name())
+                                + " than the cluster",
                         "Use " + member.address() + ", or give a new server a new id.");
             }
             if (status.health() == Health.UNREACHABLE || status.health() == Health.REINSTALLED) {

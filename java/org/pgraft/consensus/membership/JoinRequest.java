@@ -49,7 +49,7 @@ public record JoinRequest(int self, UUID cluster, String clusterId, PeerClients 
      * @param removed the node's previous directory, if the node was removed. The new directory records it, because a
      *     member that missed the removal still expects the previous one
      */
-    CompletableFuture<Reply> send(Member newNode, Optional<UUID> removed, long timeoutNanos) {
+    CompletableFuture<Reply> send(Member newNode, Optional<UUID> removed, MembershipErrors errors, long timeoutNanos) {
         final int id = newNode.node();
         final long deadline = System.nanoTime() + Math.min(timeoutNanos, STARTUP_NANOS);
         final Supplier<CompletableFuture<byte[]>> call = () -> clients.callWhenReachable(
@@ -63,8 +63,8 @@ public record JoinRequest(int self, UUID cluster, String clusterId, PeerClients 
                         ? reply(newNode, bytes)
                         : new Reply(
                                 null,
-                                ChangeResult.failed(MembershipErrors.couldNotConnect(
-                                        id, newNode.address(), ConnectionFailure.of(failure)))));
+                                ChangeResult.failed(
+                                        errors.couldNotConnect(id, newNode.address(), ConnectionFailure.of(failure)))));
     }
 
     private byte[] request(int id, Optional<UUID> removed) {

@@ -94,8 +94,9 @@ public final class MemberKeeper {
         final Step next = due.get(Math.floorMod(attempts++, due.size()));
         final Member member = next.member();
         if (next.kind() == Kind.KEEP) {
+            final String name = MembershipErrors.of(join.table()).labels().inList(member.node());
             warn("not removing the silent member at " + member.address() + ", because its site may have taken over."
-                    + " If it has not, run pgraft remove " + member.node() + ".");
+                    + " If it has not, run pgraft remove " + name + ".");
             return;
         }
         change = next.kind() == Kind.REMOVE

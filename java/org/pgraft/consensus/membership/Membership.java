@@ -190,8 +190,8 @@ public final class Membership {
                             ? ChangeResult.whenDone(remove(id, left), Membership::incomplete)
                             : add(member, true, left);
                 },
-                failure -> failed(MembershipErrors.couldNotConnect(
-                        member.node(), member.address(), ConnectionFailure.of(failure))));
+                failure ->
+                        failed(errors.couldNotConnect(member.node(), member.address(), ConnectionFailure.of(failure))));
     }
 
     /** Removes the old node, but only after the new node was reached, has agreed to join, and was registered. */

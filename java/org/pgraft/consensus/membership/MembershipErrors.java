@@ -103,10 +103,12 @@ record MembershipErrors(NodeLabels labels) {
         return new Failure(SqlState.NO_SUCH_OBJECT, "node " + node + " is not a member", "", "");
     }
 
-    static Failure couldNotConnect(int node, String address, ConnectionFailure failure) {
+    /** A server tells its name with its first response. Its id would mean nothing to a user of {@code pgraft join}. */
+    Failure couldNotConnect(int node, String address, ConnectionFailure failure) {
+        final String server = labels.names().apply(node).isEmpty() ? "the new server" : labels.of(node);
         return new Failure(
                 SqlState.CANNOT_CONNECT,
-                "could not connect to node " + node + " at " + address,
+                "could not connect to " + server + " at " + address,
                 "The node was not added: " + failure.reason() + ".",
                 failure.hint()
                         + " On the new server, pgraft.listen_address must not be 127.0.0.1, the default. The port is"

@@ -92,7 +92,7 @@ public record NodeJoin(
         final Optional<UUID> removed =
                 table.apply(newNode.node()).filter(MemberRecord::removed).map(MemberRecord::directory);
         return joinRequest
-                .send(newNode, removed, ChangeResult.waitNanos(deadline - clock.nanos()))
+                .send(newNode, removed, MembershipErrors.of(table), ChangeResult.waitNanos(deadline - clock.nanos()))
                 .thenCompose(reply -> reply.entry() == null
                         ? CompletableFuture.completedFuture(reply.refusal())
                         : register(reply.entry().at(HostPort.parse(newNode.address())), newNode, deadline, next));

@@ -60,6 +60,16 @@ final class DeclaredMembersTest {
         assertThrows(ConfigException.class, () -> steps("1=other:7001", UP, UP, Health.UNREACHABLE));
     }
 
+    @Test
+    void when_the_list_contradicts_a_member_then_the_error_has_its_name() {
+        final List<MemberStatus> members =
+                List.of(new MemberStatus(1, "n1", "db1", 7001, true, true, 0, 0, 0, 0, 0, 0, 0, UP));
+        final ConfigException error = assertThrows(
+                ConfigException.class,
+                () -> DeclaredMembers.parse("1=other:7001").steps(members, node -> false));
+        assertEquals("pgraft.members_file has another address for n1 than the cluster", error.getMessage());
+    }
+
     @ParameterizedTest
     @ValueSource(
             strings = {

@@ -85,8 +85,7 @@ final class InterruptedReplacementTest extends ClusterTest {
             session.run("SET pgraft.command_timeout = '3s'");
             SQLException failure = session.failure(replacement(down, added));
             assertEquals("08001", failure.getSQLState(), failure::getMessage);
-            assertTrue(
-                    failure.getMessage().contains("could not connect to node " + added.number()), failure::getMessage);
+            assertTrue(failure.getMessage().contains("could not connect to the new server"), failure::getMessage);
         }
         assertMembers(running, ids(cluster.others(added)), "the old member stays if the new node is unreachable");
 

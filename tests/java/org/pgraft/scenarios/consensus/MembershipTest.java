@@ -252,7 +252,7 @@ final class MembershipTest extends ClusterTest {
             session.run("SET pgraft.command_timeout = '3s'");
             String message = session.failure("SELECT pgraft_add_node(9, '127.0.0.1', " + unusedPort + ")")
                     .getMessage();
-            assertTrue(message.contains("could not connect to node 9 at 127.0.0.1:" + unusedPort), message);
+            assertTrue(message.contains("could not connect to the new server at 127.0.0.1:" + unusedPort), message);
             assertTrue(
                     message.contains("The node was not added: pgraft does not listen there (connection refused)."),
                     message);

@@ -119,7 +119,7 @@ final class JoinTest extends MachinesFixture {
         n1.host()
                 .firewall("-A", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP")
                 .orFail("iptables");
-        Await.until("the leader gives up", () -> n1.log().contains("could not connect to node"));
+        Await.until("the leader gives up", () -> n1.log().contains("could not connect to the new server"));
         n1.host()
                 .firewall("-D", "OUTPUT", "-p", "tcp", "--dport", port, "-j", "DROP")
                 .orFail("iptables");
