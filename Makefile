@@ -216,8 +216,9 @@ kubernetes: all ## test the Helm chart on a Kubernetes with one node (TEST=Name)
 	@tests/kubernetes/run $(MAVEN) test -Dtest.groups=kubernetes -Dtest.excludedGroups= \
 		-Dtest.options='$(LIGHT_JVM)' $(SELECTED)
 
-check-release: ## run all tests, and build the files of a release; many hours
-	@tests/check --release
+check-release: ## run all tests, and build the files of a release; many hours (PARTS=name,name)
+	@# Some of its parts have an option with the same name.
+	@env -u PARTS MAKEFLAGS= tests/check --release $(subst $(comma), ,$(PARTS))
 
 headers: all ## compile the C code for each version of PostgreSQL whose headers are available
 	@tests/matrix/compile

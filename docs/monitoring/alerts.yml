@@ -98,11 +98,11 @@ groups:
             PgraftProblemsFound can miss its problems. The checks need the extension in the database postgres, and a
             free worker of max_worker_processes. The server log gives the reason.
       - alert: PgraftMemberUnreachable
-        expr: min by (job, node_id) (pgraft_peer_reachable) == 0
+        expr: min by (job, member) (pgraft_peer_reachable) == 0
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The leader of {{ $labels.job }} cannot reach node {{ $labels.node_id }}'
+          summary: 'The leader of {{ $labels.job }} cannot reach {{ $labels.member }}'
           description: Another failure can stop the cluster.
       - alert: PgraftMemberNotScraped
         expr: max by (job) (sum by (job, instance) (pgraft_peer_reachable)) + 1 - sum by (job) (up{job=~"pgraft.*"}) > 0
@@ -112,12 +112,12 @@ groups:
           summary: 'A member of {{ $labels.job }} is not monitored'
           description: Add the member to the targets of Prometheus, or check its metrics port.
       - alert: PgraftMemberLags
-        expr: max by (job, node_id) (pgraft_peer_lag_entries) > 10000
+        expr: max by (job, member) (pgraft_peer_lag_entries) > 10000
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: 'Node {{ $labels.node_id }} of {{ $labels.job }} is {{ $value }} log entries behind'
-          description: The node is slow, or it is receiving a snapshot.
+          summary: 'Member {{ $labels.member }} of {{ $labels.job }} is {{ $value }} log entries behind'
+          description: The member is slow, or it is receiving a snapshot.
       - alert: PgraftManyElections
         expr: sum by (job) (increase(pgraft_leader_elections_won_total[10m])) > 3
         labels: {severity: warning}
@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'A certificate of {{ $labels.instance }} expires within 30 days'
-          description: 'Renew it and reload the server: see docs/how-to/tls.md.'
+          description: 'Renew it and reload the server: see docs/how-to/credentials.md.'
       - alert: PgraftSettingsRefused
         expr: pgraft_settings_refused == 1
         labels: {severity: warning}

@@ -2,7 +2,7 @@
  * txn_json.c
  *	  pgraft_kv_txn(): runs a key-value transaction that is described in jsonb.
  *
- * docs/reference/sql.md describes the format.  Unknown fields are errors, because
+ * docs/reference/keys.md describes the format.  Unknown fields are errors, because
  * ignoring a misspelled field could change what the transaction does.
  */
 #include "prelude.h"

@@ -16,8 +16,8 @@ tests:
       - &primary {series: 'pgraft_is_primary{job="pgraft", instance="db1"}', values: '1x90'}
       - &standby2 {series: 'pgraft_is_primary{job="pgraft", instance="db2"}', values: '0x90'}
       - &standby3 {series: 'pgraft_is_primary{job="pgraft", instance="db3"}', values: '0x90'}
-      - &peer2 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="2"}', values: '1x90'}
-      - &peer3 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x90'}
+      - &peer2 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", member="db2"}', values: '1x90'}
+      - &peer3 {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", member="db3"}', values: '1x90'}
     promql_expr_test:
       - {eval_time: 90m, expr: &firing 'count by (alertname) (ALERTS{alertstate="firing"})'}
 
@@ -25,7 +25,7 @@ tests:
     input_series:
       [*up1, *up2, *leader, *follower2, *primary, *standby2, *peer2,
        {series: 'up{job="pgraft", instance="db3"}', values: '1x20 0x70'},
-       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x20 0x70'}]
+       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", member="db3"}', values: '1x20 0x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -130,7 +130,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2,
-       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", node_id="3"}', values: '1x20 0x70'}]
+       {series: 'pgraft_peer_reachable{job="pgraft", instance="db1", member="db3"}', values: '1x20 0x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m
@@ -152,7 +152,7 @@ tests:
   - interval: 1m
     input_series:
       [*up1, *up2, *up3, *leader, *follower2, *follower3, *primary, *standby2, *standby3, *peer2, *peer3,
-       {series: 'pgraft_peer_lag_entries{job="pgraft", instance="db1", node_id="3"}', values: '0x20 20000x70'}]
+       {series: 'pgraft_peer_lag_entries{job="pgraft", instance="db1", member="db3"}', values: '0x20 20000x70'}]
     promql_expr_test:
       - {eval_time: 20m, expr: *firing}
       - eval_time: 40m

@@ -1,7 +1,7 @@
 package org.pgraft.store;
 
 /**
- * The layout of the environment; docs/architecture/store.md describes it. C code also reads it
+ * The layout of the environment; docs/developers/architecture/store.md describes it. C code also reads it
  * (native/store/store_layout.c), so it changes only with the version of the cluster. All numbers are big-endian.
  * Stateless.
  */

@@ -30,7 +30,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "pgraft",
         header = "Set up and operate a pgraft cluster.",
-        description = "Options follow the command. To see them, run pgraft help COMMAND.")
+        description = {
+            "Options follow the command. To see them, run pgraft help COMMAND.",
+            "The names of a preview can change in a minor release. All others are stable."
+        })
 public final class Pgraft {
     /** The commands that change nothing. All others accept --yes, and have the field {@code changed}. */
     private static final Set<String> READING = Set.of(

@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.pgraft.worker.engine.Engine;
 
-/** The dependencies between packages and their sizes, as docs/architecture.md has them. */
+/** The dependencies between packages and their sizes, as docs/developers/architecture.md has them. */
 final class ArchitectureTest {
     /** A package uses only packages before it. */
     private static final List<String> PACKAGES = List.of(

@@ -12,7 +12,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** All tests have names in the style that docs/contributing.md describes. */
+/** All tests have names in the style that docs/developers/contributing.md describes. */
 final class TestNamesTest {
     /** The name of the first method after an annotation such as Test or ParameterizedTest. */
     private static final Pattern TEST = Pattern.compile("(?ms)^ +@\\w*Test\\b.*?\\bvoid\\s+(\\w+)\\(");

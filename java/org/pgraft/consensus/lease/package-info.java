@@ -7,6 +7,6 @@
  * State is guarded by the monitor of {@link org.pgraft.consensus.lease.LeaderLease}.
  *
  * <p>Start reading at {@link org.pgraft.consensus.lease.LeaderLease}, after "Leader lease" in
- * {@code docs/architecture/consensus.md}.
+ * {@code docs/developers/architecture/consensus.md}.
  */
 package org.pgraft.consensus.lease;

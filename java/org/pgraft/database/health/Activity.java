@@ -20,11 +20,11 @@ public enum Activity {
                     + " one (initdb)."),
     STARTING(
             ServerState.STARTING,
-            "its engine is starting",
+            "pgraft is starting",
             "Wait. If this takes longer than a minute, the server log of {server} has the reason."),
     INSPECTING(
             ServerState.STARTING,
-            "looking for user data",
+            "checking whether it has data",
             "Wait. If this takes longer than a minute, the server log of {server} has the reason."),
     AWAITING_FIRST_PRIMARY(
             ServerState.WAITING,

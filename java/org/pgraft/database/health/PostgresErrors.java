@@ -107,7 +107,7 @@ public final class PostgresErrors {
             new Known(
                     "the primary runs PostgreSQL (\\S+),",
                     "Install PostgreSQL $1 on {server}. If {primary} has the wrong version and no data yet, install"
-                            + " another one there, and follow \"Start over\" in the guide \"Set up failover\"."
+                            + " another one there, and follow \"Start over\" in the guide \"Build a cluster\"."
                             + " That deletes all databases."),
             new Known(
                     "the primary cannot read all files",

@@ -4,7 +4,7 @@
  *
  * <p>{@link org.pgraft.database.rules.Rules} contains every decision as a pure function. A model in the tests checks
  * them in every order of events, so change the model first when the protocol changes.
- * {@code docs/architecture/database.md} describes the protocol.
+ * {@code docs/developers/architecture/database.md} describes the protocol.
  *
  * <p>Threads: any; everything is immutable.
  */

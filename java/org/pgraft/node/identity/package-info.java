@@ -6,6 +6,6 @@
  * <p>Threads: any; the files are written under the monitor of {@link org.pgraft.node.identity.IdentityFiles}.
  *
  * <p>Start reading at {@link org.pgraft.node.identity.IdentityFiles}, after "Identity" in
- * {@code docs/architecture/node.md}.
+ * {@code docs/developers/architecture/node.md}.
  */
 package org.pgraft.node.identity;

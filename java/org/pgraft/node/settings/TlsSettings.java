@@ -38,7 +38,8 @@ public record TlsSettings(TlsMode mode, Path certificate, Path key, Path ca, Lis
                     "pgraft.tls_enabled is " + mode.name().toLowerCase(Locale.ROOT) + ", but pgraft." + name
                             + " is not set",
                     "TLS requires pgraft.tls_cert_file, pgraft.tls_key_file and pgraft.tls_ca_file. The command"
-                            + " pgraft init sets up TLS. For your own certificates, see the guide \"TLS\".");
+                            + " pgraft init sets up TLS. For your own certificates, see the guide"
+                            + " \"Set up and operate by settings\".");
         }
         return pgdata.resolve(text);
     }

@@ -6,7 +6,7 @@ import java.util.List;
 /**
  * A result of a health check, as a row of {@code pgraft_doctor()}. Its components are the fields in JSON.
  *
- * @param code the kind of finding, for programs; {@code docs/reference/findings.md} lists them
+ * @param code the kind of finding, for programs; {@code docs/reference/metrics.md} lists them
  * @param member the member concerned; null if there is no single one
  * @param hint what to do; null for a note
  * @param subjects what the code refers to

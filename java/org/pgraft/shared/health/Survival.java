@@ -26,7 +26,7 @@ public record Survival(Boolean survives, String verdict, String reason, String h
             new Survival(true, "The cluster can survive the failure of a server", null, null);
     private static final int VOTERS_NEEDED = 3;
     private static final String REPLACE =
-            " Replace a lost machine with pgraft join --replace, a lost volume with an empty one.";
+            " Replace a lost machine with pgraft join --replace, or a container's lost volume with an empty one.";
     private static final String DOCTOR = "Run pgraft doctor.";
 
     /**

@@ -5,7 +5,7 @@ import java.io.IOException;
 /**
  * A version of pgraft without its patch number, such as 1.0. All releases of a version have the same log entries, files
  * and SQL objects. The cluster has a version, too, as in etcd: members write only what that version understands.
- * docs/architecture/node.md has the rules. Immutable.
+ * docs/developers/architecture/node.md has the rules. Immutable.
  *
  * @param number 100 times the major number, plus the minor number; log entries and the store contain this form
  */

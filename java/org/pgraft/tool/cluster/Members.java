@@ -203,7 +203,7 @@ public record Members(List<MemberStatus> all) {
      *
      * @param absent whether a server is expected not to respond
      */
-    List<Activity> activities(Predicate<String> absent) {
+    List<ProgressLine> activities(Predicate<String> absent) {
         final boolean primaryRestarts =
                 primary().filter(member -> member.hasRestart("restarting")).isPresent();
         return all.stream()
@@ -212,8 +212,8 @@ public record Members(List<MemberStatus> all) {
                 .filter(member -> !(member.is(ServerState.CONNECTING) && primaryRestarts))
                 // Without a primary, all wait for the same.
                 .map(member -> member.is(ServerState.WAITING) && primary().isEmpty()
-                        ? new Activity(member.activity(), true)
-                        : Activity.of(member.name(), member))
+                        ? new ProgressLine(member.activity(), true)
+                        : ProgressLine.of(member.name(), member))
                 .toList();
     }
 }

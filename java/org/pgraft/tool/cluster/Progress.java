@@ -24,7 +24,7 @@ public final class Progress {
 
     private final Output out;
     private final Supplier<Members> source;
-    private final ActivityFilter filter = new ActivityFilter();
+    private final ProgressFilter filter = new ProgressFilter();
     private Members last = new Members(List.of());
     private Predicate<String> absent = name -> false;
 

@@ -37,7 +37,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
     @Option(
             names = "--site",
             paramLabel = "SITE",
-            description = "Let this site take over: the primary and the votes move there.")
+            description = "Let this site take over, with the primary and the votes (preview).")
     private String site;
 
     @Mixin

@@ -21,7 +21,7 @@ import picocli.CommandLine.Option;
 
 /** {@code pgraft restore}. */
 @Command(
-        header = "Restore the database to a point in time, from a base backup and the WAL archive.",
+        header = "Restore the database to a point in time, from a backup and archived WAL (preview).",
         description = {
             "One server recovers the backup while clients work. The command then shows what will be lost, and"
                     + " asks. All servers keep their old files. Keys, members and the configuration stay as"

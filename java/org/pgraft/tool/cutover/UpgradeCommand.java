@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
 
 /** {@code pgraft upgrade}. */
 @Command(
-        header = "Upgrade all servers to another major release of PostgreSQL.",
+        header = "Upgrade all servers to another major release of PostgreSQL (preview).",
         description = {
             "Install the new release, and pgraft for it, on all machines first. The command rehearses the"
                     + " upgrade, shows the expected pause, and asks. Clients of the pooler wait during the pause.",

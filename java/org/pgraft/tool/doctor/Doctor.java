@@ -197,7 +197,8 @@ final class Doctor {
         return new Finding(
                 Finding.CHECK_FAILED,
                 member,
-                member + " was not checked: " + reason + ". Run pgraft doctor on its machine, or add a --dsn for it.",
+                member + " was not checked: " + reason + ". Run pgraft doctor on its machine, or add a --dsn for it."
+                        + " If that machine is lost, replace it with pgraft join --replace.",
                 null);
     }
 

@@ -35,8 +35,8 @@ public final class Target {
     @Option(
             names = "--dir",
             paramLabel = "SANDBOX",
-            description = "Directory of a sandbox. Default: PGRAFT_SANDBOX; or the default sandbox, if no server of"
-                    + " this machine uses pgraft.")
+            description = "Directory of a sandbox (preview). Default: PGRAFT_SANDBOX; or the default sandbox, if no"
+                    + " server of this machine uses pgraft.")
     private Path directory;
 
     private List<Endpoint> endpoints;

@@ -47,7 +47,7 @@ record Endpoints(
         if (directory.isEmpty()) {
             throw ToolException.failed(
                     "this cluster does not have the credentials of pgraft init",
-                    "Set pgraft.metrics_enabled on each member, as the guide \"Monitoring\" describes.");
+                    "Set pgraft.metrics_enabled on each member; see the guide \"Set up and operate by settings\".");
         }
         final CredentialsDirectory credentials = new CredentialsDirectory(Path.of(directory));
         return new Endpoints(

@@ -112,7 +112,11 @@ record PoolerFiles(Path directory) {
         return directory.resolve("state").resolve(ServerTls.FILE);
     }
 
-    /** The reasons for these values are in docs/how-to/pooler.md. */
+    /**
+     * With session pooling, a switchover would end every session. After a failed login, PgBouncer refuses clients for
+     * server_login_retry, by default 15 seconds. The TCP settings end transactions on a lost machine after about 5
+     * seconds.
+     */
     private String common(PoolerOptions options, PoolerPrograms programs) {
         final List<String> lines = new ArrayList<>(List.of(
                 "listen_addr = " + options.listen,

@@ -51,7 +51,7 @@ final class PoolerOptions {
     @Option(
             names = "--site",
             paramLabel = "NAME",
-            description = "Read from the servers of this site if possible. Default: the site of the first address.")
+            description = "Read from this site if possible (preview). Default: the site of the first address.")
     String site = "";
 
     @Option(

@@ -32,7 +32,7 @@ public final class ServerSteps implements RootHelper.Steps {
     private static final int PATH_MAX = 4096;
     private static final Pattern DEBIAN_UNIT = Pattern.compile("postgresql@(\\d+)-([\\w-][\\w.-]*)\\.service");
 
-    /** The reasons are in docs/how-to/systemd.md. */
+    /** The reasons are in docs/how-to/without-the-tool.md. */
     private static final String SETTINGS = """
     [Unit]
     Wants=network-online.target

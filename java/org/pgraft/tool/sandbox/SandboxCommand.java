@@ -4,7 +4,7 @@ import picocli.CommandLine.Command;
 
 /** {@code pgraft sandbox}. */
 @Command(
-        header = "Run a cluster on this machine, for tests and development.",
+        header = "Run a cluster on this machine, for tests and development (preview).",
         description = {
             "A sandbox is one directory. It contains cluster.conf, the sockets in run, and for each node a data"
                     + " directory (n1), a pgraft directory (n1.pgraft), credentials (n1.credentials)"

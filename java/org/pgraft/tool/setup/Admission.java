@@ -9,11 +9,11 @@ import org.pgraft.shared.health.ServerState;
 import org.pgraft.tool.cli.Output;
 import org.pgraft.tool.cli.ToolException;
 import org.pgraft.tool.cli.Wait;
-import org.pgraft.tool.cluster.Activity;
-import org.pgraft.tool.cluster.ActivityFilter;
 import org.pgraft.tool.cluster.FaultTolerance;
 import org.pgraft.tool.cluster.MemberStatus;
 import org.pgraft.tool.cluster.Members;
+import org.pgraft.tool.cluster.ProgressFilter;
+import org.pgraft.tool.cluster.ProgressLine;
 import org.pgraft.tool.network.TestedConnections;
 import org.pgraft.tool.sql.Session;
 
@@ -109,7 +109,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
 
     /** A copy can take days. So there is a time limit only while the server is unreachable, or needs an operator. */
     private MemberStatus await(Predicate<MemberStatus> wanted) throws InterruptedException {
-        final ActivityFilter filter = new ActivityFilter();
+        final ProgressFilter filter = new ProgressFilter();
         long worked = System.nanoTime();
         while (true) {
             final MemberStatus own = primary.ask(Members::measured)
@@ -119,7 +119,7 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
                 return own;
             }
             if (own != null && own.healthy() && own.detail() != null && !own.is(ServerState.UNREACHABLE)) {
-                filter.lines(List.of(Activity.of(node.name(), own)), System.nanoTime())
+                filter.lines(List.of(ProgressLine.of(node.name(), own)), System.nanoTime())
                         .forEach(out::progress);
             }
             if (own != null && own.healthy() && own.hint() == null) {

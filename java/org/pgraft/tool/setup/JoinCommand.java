@@ -65,7 +65,7 @@ public final class JoinCommand implements Action {
             description = "Take the place and the name of a member whose machine is lost or reinstalled.")
     private String replace;
 
-    @Option(names = "--read-only", description = "The new site only serves reads. It is not expected to take over.")
+    @Option(names = "--read-only", description = "The new site only serves reads, and need not take over (preview).")
     private boolean readOnly;
 
     @Mixin

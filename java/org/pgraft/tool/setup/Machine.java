@@ -71,7 +71,8 @@ record Machine(LocalServer server, Optional<Node> node, NodeFiles files, Credent
             }
             throw ToolException.failed(
                     "this server is a member of a cluster that was set up by settings",
-                    WITHOUT_INIT + " To use this command, first remove pgraft as the guide \"Uninstall\" describes.");
+                    WITHOUT_INIT + " To use this command, first remove pgraft as the guide"
+                            + " \"Set up and operate by settings\" describes.");
         }
     }
 

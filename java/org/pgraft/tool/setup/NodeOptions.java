@@ -30,8 +30,8 @@ final class NodeOptions {
             names = "--site",
             paramLabel = "SITE",
             description =
-                    "Site of this member. Only the members at the site of the primary vote. Default: main for init,"
-                            + " and the only site of the cluster for join.")
+                    "Site of this member (preview). Only the members at the site of the primary vote. Default: main"
+                            + " for init, and the only site of the cluster for join.")
     private String site;
 
     /** The site in the options, if there is one. */

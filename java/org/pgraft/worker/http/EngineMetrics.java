@@ -202,7 +202,7 @@ final class EngineMetrics extends Collector {
 
     /** The other members, as the leader sees them. */
     private static void addMembers(List<MetricFamilySamples> metrics, EngineStatus status) {
-        final List<String> labels = List.of("node_id");
+        final List<String> labels = List.of("node_id", "member");
         final GaugeMetricFamily lag = new GaugeMetricFamily(
                 "pgraft_peer_lag_entries", "Log entries that the member has not received.", labels);
         final GaugeMetricFamily contact = new GaugeMetricFamily(
@@ -213,7 +213,8 @@ final class EngineMetrics extends Collector {
             if (member.nodeId() == status.nodeId()) {
                 continue;
             }
-            final List<String> node = List.of(Integer.toString(member.nodeId()));
+            final String id = Integer.toString(member.nodeId());
+            final List<String> node = List.of(id, member.name().isEmpty() ? id : member.name());
             final boolean lagKnown = member.matchIndex() >= 0 && status.leaderId() == status.nodeId();
             lag.addMetric(node, lagKnown ? Math.max(status.lastLogIndex() - member.matchIndex(), 0) : Double.NaN);
             contact.addMetric(node, member.lastContactMillis() < 0 ? Double.NaN : member.lastContactMillis() / MILLIS);

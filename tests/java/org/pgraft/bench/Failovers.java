@@ -20,8 +20,8 @@ import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 
 /**
- * Measures how long no commit succeeds after one cause, compared with Patroni, and when an isolated
- * primary stops its work.
+ * Measures how long no commit succeeds after one cause, compared with Patroni, and when an isolated primary stops its
+ * work.
  */
 final class Failovers {
     /** The part of the measurements. */

@@ -62,7 +62,10 @@ record IdleDatabase(FailoverBench bench, FailoverCluster cluster) {
                         role + " with Prometheus and HAProxy: CPU of the worker",
                         100 * (worker.cpuSeconds() - before) / SECONDS,
                         UNIT),
-                Row.figure(role + " with Prometheus and HAProxy: anonymous memory", worker.memory().anonymous() / 1024.0, "MB"));
+                Row.figure(
+                        role + " with Prometheus and HAProxy: anonymous memory",
+                        worker.memory().anonymous() / 1024.0,
+                        "MB"));
     }
 
     private void measurePooler() throws Exception {

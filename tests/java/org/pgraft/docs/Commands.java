@@ -20,9 +20,6 @@ final class Commands {
             return null;
         }
         Path page = Path.of(block.page());
-        if (TutorialTest.PAGES.contains(page)) {
-            return TutorialTest.class;
-        }
         if (page.startsWith(MachinePagesTest.GUIDES) || block.has("on")) {
             return MachinePagesTest.class;
         }

@@ -80,7 +80,7 @@ final class CommandsTest {
 
     @Test
     void when_tests_execute_pages_then_each_test_has_blocks() {
-        for (Class<?> typist : List.of(TutorialTest.class, SqlPagesTest.class, MachinePagesTest.class)) {
+        for (Class<?> typist : List.of(SqlPagesTest.class, MachinePagesTest.class)) {
             assertTrue(
                     Document.all().stream()
                                     .mapToInt(page -> Commands.of(page, typist).size())

@@ -188,8 +188,8 @@ final class DocumentedSqlTest {
                 .filter(line -> line.startsWith("|"))
                 .collect(Collectors.joining("\n"));
         Set<String> names = column("SELECT proname FROM pg_proc WHERE proname LIKE 'pgraft%'"
-                + " UNION SELECT name FROM pg_settings WHERE name LIKE 'pgraft.%' UNION SELECT relname FROM"
-                + " pg_class WHERE relnamespace = 'pgraft'::regnamespace AND relkind = 'v'");
+                + " UNION SELECT name FROM pg_settings WHERE name LIKE 'pgraft.%' UNION SELECT 'pgraft.' || relname"
+                + " FROM pg_class WHERE relnamespace = 'pgraft'::regnamespace AND relkind = 'v'");
         assertEquals(
                 List.of(),
                 names.stream()

@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Checks the links of README.md and docs, except links to other sites. */
+/** Checks the menu and the size of the manual, and all links except those to other sites. */
 final class LinksTest {
     @Test
     void when_a_page_has_a_link_then_its_file_and_heading_exist() {
@@ -66,19 +66,32 @@ final class LinksTest {
     }
 
     @Test
-    void when_a_page_exists_then_the_site_menu_lists_it() throws IOException {
+    void when_a_page_is_for_users_then_the_site_menu_lists_it() throws IOException {
         List<String> menu = Files.readAllLines(Path.of("mkdocs.yml")).stream()
                 .filter(line -> line.endsWith(".md"))
                 .map(line -> line.replaceFirst(".*[ ]", ""))
                 .sorted()
                 .toList();
-        List<String> pages = Document.all().stream()
-                .map(Document::path)
-                .filter(path -> path.startsWith("docs"))
-                .map(path -> Path.of("docs").relativize(path).toString())
+        List<String> pages = manual().map(
+                        page -> Path.of("docs").relativize(page.path()).toString())
                 .sorted()
                 .toList();
         assertEquals(pages, menu);
+    }
+
+    /** A DBA must be able to read all of it in an evening. Words are counted as by {@code wc}. */
+    @Test
+    void when_the_manual_is_counted_then_it_has_at_most_60000_words() {
+        long words = manual().flatMap(page -> page.lines().stream())
+                .filter(line -> !line.isBlank())
+                .mapToLong(line -> line.strip().split("\\s+").length)
+                .sum();
+        assertTrue(words <= 60_000, "the manual has " + words + " words; shorten it before you add to it");
+    }
+
+    private static Stream<Document> manual() {
+        return Document.all().stream()
+                .filter(page -> page.path().startsWith("docs") && !page.path().startsWith("docs/developers"));
     }
 
     private static List<Path> pictures() {

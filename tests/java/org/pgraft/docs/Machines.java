@@ -6,7 +6,6 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Assumptions;
 import org.pgraft.harness.BackendKind;
@@ -40,13 +39,6 @@ final class Machines implements Terminal, AutoCloseable {
         this.shared = shared;
         this.binaries = Path.of(System.getenv("PG_CONFIG")).getParent();
         this.hub = Machine.hub(binaries);
-    }
-
-    /** Creates the given machines, so that they can reach each other from the first command on. */
-    void create(List<String> names) throws Exception {
-        for (String name : names) {
-            machine(name);
-        }
     }
 
     @Override

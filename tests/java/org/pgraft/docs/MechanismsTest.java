@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.platform.commons.support.AnnotationSupport;
 
-/** Checks the table in docs/testing.md that names a scenario with a fault for each mechanism. */
+/** Checks the table in docs/developers/testing.md that names a scenario with a fault for each mechanism. */
 final class MechanismsTest {
     private static final Path SOURCES = Path.of("tests/java");
 
@@ -25,7 +25,7 @@ final class MechanismsTest {
 
     @Test
     void when_the_table_names_a_scenario_then_every_change_must_pass_it() throws Exception {
-        List<MatchResult> cells = CELL.matcher(Files.readString(Path.of("docs/testing.md")))
+        List<MatchResult> cells = CELL.matcher(Files.readString(Path.of("docs/developers/testing.md")))
                 .results()
                 .toList();
         assertTrue(cells.size() > 20, "found only " + cells.size() + " rows");

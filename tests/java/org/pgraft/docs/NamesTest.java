@@ -30,7 +30,7 @@ final class NamesTest {
     private static final String TYPED = "(?m)(?:`|^(?:\\S*[#$] )?(?:[A-Z_]+=\\S+ )*)";
 
     private static final Pattern MAKE =
-            Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z]\\w*))");
+            Pattern.compile(TYPED + "make((?: [A-Z_]+=(?:'[^']*'|[^\\s`]+))*)(?: ([a-z][\\w-]*))");
     private static final Pattern PATH =
             Pattern.compile("(?<![\\w./…-])(?:scripts|packaging|native|java|sql|tests|docs|\\.ci)/[\\w./*-]*[\\w*]");
     /** The words after "pgraft". */
@@ -44,7 +44,7 @@ final class NamesTest {
     @Test
     void when_a_page_names_a_make_target_then_it_exists() throws IOException {
         Set<String> targets = Files.readAllLines(Path.of("Makefile")).stream()
-                .filter(line -> line.matches("[a-z0-9]+:.*"))
+                .filter(line -> line.matches("[a-z0-9-]+:.*"))
                 .map(line -> line.replaceFirst(":.*", ""))
                 .collect(Collectors.toSet());
         check(MAKE, 20, name -> targets.contains(name.group(2)));
@@ -68,7 +68,7 @@ final class NamesTest {
     void when_c_code_has_a_hook_a_worker_or_a_signal_handler_then_the_page_for_audits_names_it() throws IOException {
         Pattern change = Pattern.compile("_hook = [a-z]|Register\\w*(Callback|BackgroundWorker)\\(|"
                 + "short_worker_start\\(\"|\\b(sigaction|pqsignal)\\(|RmgrTable\\[");
-        String page = Files.readString(Path.of("docs/explanation/changes-to-postgresql.md"));
+        String page = Files.readString(Path.of("docs/developers/architecture/postgresql-internals.md"));
         List<Path> omitted = new ArrayList<>();
         try (Stream<Path> all = Files.walk(Path.of("native"))) {
             for (Path file : all.filter(path -> path.toString().endsWith(".c")).toList()) {
@@ -152,7 +152,7 @@ final class NamesTest {
 
     @Test
     void when_a_fault_exists_then_the_page_about_tests_lists_it() {
-        String page = read(Path.of("docs/testing.md"));
+        String page = read(Path.of("docs/developers/testing.md"));
         Set<String> listed = Pattern.compile("`([a-z]\\w+)`")
                 .matcher(page.substring(page.indexOf("## Faults"), page.indexOf("`long_lease`")))
                 .results()

@@ -8,40 +8,80 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
-import java.util.TreeSet;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** The committed list of what {@code docs/reference/stability.md} promises. The first word of a line is its kind. */
+/**
+ * The committed list of what {@code docs/reference/stability.md} promises. A line has a level and a name, whose first
+ * word is its kind.
+ */
 final class StableList {
     private static final Path FILE = Path.of("tests/stable/1.0.txt");
+    private static final String STABLE = "stable";
+    private static final String PREVIEW = "preview";
 
     private StableList() {}
 
-    /** Compares the lines of these kinds. Missing lines also fail the run that rewrites the list. */
+    /** The listed names that begin with this text, and whether each is a preview. */
+    static Map<String, Boolean> previews(String prefix) throws IOException {
+        return levels().entrySet().stream()
+                .filter(entry -> entry.getKey().startsWith(prefix))
+                .collect(Collectors.toMap(
+                        Map.Entry::getKey, entry -> entry.getValue().equals(PREVIEW)));
+    }
+
+    /** Compares the names of these kinds. A run that rewrites the list adds and removes only previews. */
     static void compare(Set<String> kinds, Collection<String> found) throws IOException {
         assertEquals(kinds, found.stream().map(StableList::kind).collect(Collectors.toSet()), "kinds that were found");
-        Set<String> listed = new TreeSet<>(Files.readAllLines(FILE));
-        List<String> missing = listed.stream()
-                .filter(line -> kinds.contains(kind(line)) && !found.contains(line))
-                .toList();
+        Map<String, String> levels = levels();
         if (Boolean.getBoolean("pgraft.docs.write")) {
-            missing.forEach(listed::remove);
-            listed.addAll(found);
-            Files.write(FILE, listed);
+            missing(levels, PREVIEW, kinds, found).forEach(levels::remove);
+            found.forEach(name -> levels.putIfAbsent(name, PREVIEW));
+            Files.write(
+                    FILE,
+                    levels.entrySet().stream()
+                            .map(entry -> "%-7s %s".formatted(entry.getValue(), entry.getKey()))
+                            .toList());
         }
-        List<String> added =
-                found.stream().filter(line -> !listed.contains(line)).sorted().toList();
-        String problems = problem("These no longer exist. That breaks the promise of 1.x, so restore them", missing)
-                + problem("These are new. Add them to the list, or repeat this test with WRITE_DOCS=1", added);
+        List<String> added = found.stream()
+                .filter(name -> !levels.containsKey(name))
+                .sorted()
+                .toList();
+        String problems = problem(
+                        "These no longer exist. That breaks the promise of 1.x, so restore them",
+                        missing(levels, STABLE, kinds, found))
+                + problem(
+                        "These previews no longer exist. Say so in CHANGELOG.md, and repeat this test with"
+                                + " WRITE_DOCS=1",
+                        missing(levels, PREVIEW, kinds, found))
+                + problem("These are new. Repeat this test with WRITE_DOCS=1, which lists them as previews", added);
         assertTrue(problems.isEmpty(), () -> FILE + " differs from this build." + problems);
     }
 
-    private static String problem(String advice, List<String> lines) {
-        return lines.isEmpty() ? "" : "\n" + advice + ":\n  " + String.join("\n  ", lines);
+    private static Map<String, String> levels() throws IOException {
+        Map<String, String> levels = new TreeMap<>();
+        for (String line : Files.readAllLines(FILE)) {
+            String[] parts = line.split(" +", 2);
+            assertTrue(Set.of(STABLE, PREVIEW).contains(parts[0]), () -> FILE + " has no level for: " + line);
+            levels.put(parts[1], parts[0]);
+        }
+        return levels;
     }
 
-    private static String kind(String line) {
-        return line.replaceFirst(" .*", "");
+    private static List<String> missing(
+            Map<String, String> levels, String level, Set<String> kinds, Collection<String> found) {
+        return levels.keySet().stream()
+                .filter(name -> levels.get(name).equals(level) && kinds.contains(kind(name)) && !found.contains(name))
+                .toList();
+    }
+
+    private static String problem(String advice, List<String> names) {
+        return names.isEmpty() ? "" : "\n" + advice + ":\n  " + String.join("\n  ", names);
+    }
+
+    private static String kind(String name) {
+        return name.replaceFirst(" .*", "");
     }
 }

@@ -10,10 +10,13 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.pgraft.tool.Pgraft;
@@ -34,7 +37,7 @@ final class StableNamesTest {
 
     @Test
     void when_the_names_are_compared_with_the_stable_list_then_they_agree() throws IOException {
-        addCommand(Pgraft.definition().getCommandSpec());
+        found.addAll(commands(Pgraft.definition().getCommandSpec(), false).keySet());
         Stream.of(ExitStatus.values()).forEach(status -> found.add("exit " + status.code() + " " + status));
         addJsonOfCommands();
         addJsonOfServers();
@@ -45,7 +48,7 @@ final class StableNamesTest {
                 "event",
                 "(?m)^\tpgraft_event_(?!unknown)(\\w+)",
                 read("native/shmem/events.h").toLowerCase(Locale.ROOT));
-        add("sqlstate", "`([0-9A-Z]{2}[0-9A-Z][0-9][0-9A-Z])`", read("docs/reference/errors.md"));
+        add("sqlstate", "`([0-9A-Z]{2}[0-9A-Z][0-9][0-9A-Z])`", read("docs/how-to/troubleshooting.md"));
         add("variable pgraft", "`(PGRAFT_\\w+)`", read("docs/reference/command-line.md"));
         addContainerVariables();
         add(
@@ -58,20 +61,55 @@ final class StableNamesTest {
                 Set.of("command exit json metric proto helm event sqlstate variable http".split(" ")), found);
     }
 
-    private void addCommand(CommandSpec command) {
+    @Test
+    void when_a_command_or_an_option_is_a_preview_then_its_help_says_so() throws IOException {
+        Map<String, Boolean> listed = StableList.previews("command ");
+        assertEquals(
+                List.of(),
+                commands(Pgraft.definition().getCommandSpec(), false).entrySet().stream()
+                        .filter(help -> !help.getValue().equals(listed.get(help.getKey())))
+                        .map(Map.Entry::getKey)
+                        .toList(),
+                "the help and the list have different levels");
+    }
+
+    @Test
+    void when_a_setting_is_a_preview_then_the_reference_says_so() throws IOException {
+        Set<String> listed = new TreeSet<>();
+        StableList.previews("setting ").forEach((name, preview) -> {
+            if (preview) {
+                listed.add(first("setting (\\S+)", name));
+            }
+        });
+        assertEquals(
+                listed,
+                matches("(?m)^\\| `(pgraft\\.\\w+)`.*\\(preview\\)", read("docs/reference/settings.md")).stream()
+                        .map(row -> row.group(1))
+                        .collect(Collectors.toCollection(TreeSet::new)));
+    }
+
+    /** The names of a command and of all below it, and whether the help calls each a preview. */
+    private static Map<String, Boolean> commands(CommandSpec command, boolean inPreview) {
         String name = "command " + command.qualifiedName();
-        found.add(name);
+        boolean preview = inPreview || isMarked(command.usageMessage().header());
+        Map<String, Boolean> names = new TreeMap<>(Map.of(name, preview));
         command.options().stream()
                 .filter(option -> !option.hidden() && !option.inherited())
                 .forEach(option -> Stream.of(option.names())
-                        .forEach(each -> found.add(
-                                name + " option " + each + (option.arity().max() > 0 ? " VALUE" : ""))));
+                        .forEach(each -> names.put(
+                                name + " option " + each + (option.arity().max() > 0 ? " VALUE" : ""),
+                                preview || isMarked(option.description()))));
         command.positionalParameters()
-                .forEach(each -> found.add(name + " argument " + each.index() + " arity " + each.arity()));
+                .forEach(each -> names.put(name + " argument " + each.index() + " arity " + each.arity(), preview));
         command.subcommands().values().stream()
                 .map(child -> child.getCommandSpec())
                 .filter(child -> !child.usageMessage().hidden())
-                .forEach(this::addCommand);
+                .forEach(child -> names.putAll(commands(child, preview)));
+        return names;
+    }
+
+    private static boolean isMarked(String[] help) {
+        return String.join(" ", help).contains("(preview)");
     }
 
     /** A field is listed with the class that prints it. Rows of {@code SELECT *} are listed with their function. */

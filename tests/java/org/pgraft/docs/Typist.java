@@ -14,8 +14,8 @@ import org.pgraft.harness.Output;
 
 /**
  * Executes the blocks of a page and compares the output with the page. Notes control the execution, see
- * docs/testing.md. With the system property {@code pgraft.docs.write}, {@link #close} replaces different output in the
- * page instead of failing.
+ * docs/developers/testing.md. With the system property {@code pgraft.docs.write}, {@link #close} replaces different
+ * output in the page instead of failing.
  */
 final class Typist implements AutoCloseable {
     private static final boolean WRITE = Boolean.getBoolean("pgraft.docs.write");

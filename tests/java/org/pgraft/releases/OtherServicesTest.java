@@ -16,7 +16,7 @@ final class OtherServicesTest extends ReleasesFixture {
         member(1).root("mount --bind /var/lib/postgresql/17/main{,}; systemctl start postgresql@17-main");
         member(2).root("""
                 sudo -u postgres /usr/lib/postgresql/17/bin/initdb %s ~postgres/data
-                sed -n '/^.Unit/,/^WantedBy/p' /usr/share/doc/postgresql-17-pgraft/docs/how-to/systemd.md \\
+                sed -n '/^.Unit/,/^WantedBy/p' /usr/share/doc/postgresql-17-pgraft/docs/how-to/without-the-tool.md \\
                     >/etc/systemd/system/own.service
                 systemctl enable --now own
                 """.formatted(TIMEOUT_OPTIONS));

@@ -7,12 +7,10 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.pgraft.node.runtime.EventKind;
 
 /** The troubleshooting page only quotes messages that exist. */
 final class TroubleshootingTest {
@@ -20,15 +18,12 @@ final class TroubleshootingTest {
 
     @Test
     void when_the_troubleshooting_page_quotes_a_message_then_the_sources_contain_it() throws IOException {
-        // The names of events are derived from their constants.
-        final String sources =
-                sources() + List.of(EventKind.values()).toString().toLowerCase(Locale.ROOT);
-        final List<String> messages = Files.readAllLines(Path.of("docs/how-to/troubleshooting.md")).stream()
-                .filter(line -> line.startsWith("### "))
-                .flatMap(heading -> MESSAGE.matcher(heading).results())
+        final String sources = sources();
+        final List<String> messages = quotations()
+                .flatMap(text -> MESSAGE.matcher(text).results())
                 .map(match -> match.group(1))
                 .toList();
-        assertTrue(messages.size() > 25, messages::toString);
+        assertTrue(messages.size() > 60, messages::toString);
         for (String message : messages) {
             for (String part : message.split("…")) {
                 final String fixed = part.replace("\"", "").strip();
@@ -37,6 +32,24 @@ final class TroubleshootingTest {
                         () -> "no source contains \"" + fixed + "\" of: " + message);
             }
         }
+    }
+
+    /** The headings, the first column of the tables of messages, and the meanings of codes that are a message. */
+    private static Stream<String> quotations() throws IOException {
+        final String page = Files.readString(Path.of("docs/how-to/troubleshooting.md"));
+        return Stream.of(page.split("\n\n")).flatMap(paragraph -> {
+            if (paragraph.startsWith("| Message |")) {
+                return column(paragraph, 1);
+            }
+            if (paragraph.startsWith("| SQLSTATE |")) {
+                return column(paragraph, 2).filter(MESSAGE.asMatchPredicate());
+            }
+            return paragraph.startsWith("### ") ? Stream.of(paragraph) : Stream.empty();
+        });
+    }
+
+    private static Stream<String> column(String table, int number) {
+        return table.lines().map(row -> row.split("\\|")[number].strip());
     }
 
     /** The sources, with concatenated string literals joined and without quotes inside of literals. */

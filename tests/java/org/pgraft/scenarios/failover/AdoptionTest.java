@@ -78,7 +78,7 @@ final class AdoptionTest extends ClusterTest {
         assertEquals(0, copies(cluster));
     }
 
-    /** The steps of docs/how-to/set-up-failover.md. */
+    /** The steps of docs/how-to/without-the-tool.md. */
     @Test
     void when_failover_is_turned_off_then_the_servers_keep_their_roles_until_it_is_turned_on_again() throws Exception {
         FailoverCluster cluster = FailoverCluster.started(Map.of());

@@ -90,7 +90,7 @@ final class FormationTest extends ClusterTest {
             Await.until(
                     node + " has deleted the replaced files",
                     () -> Folders.of(node).isEmpty());
-            // the settings in docs/how-to/set-up-failover.md
+            // the settings in docs/how-to/without-the-tool.md
             assertEquals(
                     "pgraft.allow_insecure pgraft.failover pgraft.initial_cluster pgraft.listen_address pgraft.name"
                             + " shared_preload_libraries",

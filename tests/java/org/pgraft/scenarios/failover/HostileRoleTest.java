@@ -32,8 +32,8 @@ import org.pgraft.harness.WaitingCommit;
 import org.pgraft.scenarios.ClusterTest;
 
 /**
- * The connections and hooks that docs/explanation/security.md lists. A {@link HostileRole} owns the database that they
- * use. After each test, nobody has run its code.
+ * The connections and hooks that docs/developers/architecture/privileges.md lists. A {@link HostileRole} owns the
+ * database that they use. After each test, nobody has run its code.
  */
 @Tag("ci")
 final class HostileRoleTest extends ClusterTest {

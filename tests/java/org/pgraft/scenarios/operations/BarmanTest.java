@@ -93,7 +93,7 @@ final class BarmanTest extends BackupFixture {
                 """.formatted(shell("id -un"), backups, primary.host().binaries());
         primary.write(
                 backups + "/barman.conf",
-                general + Examples.block(GUIDE, "[orders]").replaceFirst("host=\\S+", servers));
+                general + Examples.block(GUIDE, "backup_method").replaceFirst("host=\\S+", servers));
         primary.write(backups + "/barman", "#!/bin/sh\nexec " + program + " -c " + backups + "/barman.conf \"$@\"\n");
         primary.write(backups + "/ssh", SSH);
         run("chmod +x barman ssh");

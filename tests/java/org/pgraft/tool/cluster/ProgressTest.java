@@ -41,23 +41,24 @@ final class ProgressTest {
                 server("n4", "unreachable", null),
                 server("n5", "copying", "copied 47 %")));
         assertEquals(
-                List.of(new Activity("n2: replaying its WAL", false), new Activity("n5: copied 40 %", false)),
+                List.of(new ProgressLine("n2: replaying its WAL", false), new ProgressLine("n5: copied 40 %", false)),
                 servers.activities("n4"::equals));
     }
 
     @Test
     void when_a_step_sounds_like_a_failure_then_the_progress_shows_it_only_if_it_lasts() {
-        List<Activity> electing = new Members(List.of(
+        List<ProgressLine> electing = new Members(List.of(
                         server("n1", "starting", "replaying its WAL"),
                         server("n2", "waiting", "no primary: electing a primary"),
                         server("n3", "connecting", "connecting to the primary: the last connection was closed"),
-                        server("n4", "unreachable", "does not respond")))
+                        server("n4", "unreachable", "does not respond"),
+                        server("n5", "stopping", "handing over to another server")))
                 .activities(name -> false);
         List<String> harmless = List.of("n1: replaying its WAL");
-        ActivityFilter filter = new ActivityFilter();
+        ProgressFilter filter = new ProgressFilter();
         assertEquals(harmless, filter.lines(electing, 0));
         assertEquals(harmless, filter.lines(electing, SECONDS.toNanos(9)));
-        assertEquals(electing.stream().map(Activity::line).toList(), filter.lines(electing, SECONDS.toNanos(10)));
+        assertEquals(electing.stream().map(ProgressLine::text).toList(), filter.lines(electing, SECONDS.toNanos(10)));
 
         filter.lines(List.of(), SECONDS.toNanos(11));
         assertEquals(harmless, filter.lines(electing, SECONDS.toNanos(12)), "the next server of a rolling restart");

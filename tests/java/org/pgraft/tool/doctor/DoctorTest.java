@@ -361,22 +361,23 @@ final class DoctorTest {
 
     @Test
     void when_a_finding_has_a_code_then_the_reference_lists_it() throws IOException {
-        Set<String> codes = matches("(?m)^\\('(\\w+)',", Path.of("sql/health.sql"));
+        Set<String> codes = matches("(?m)^\\('(\\w+)',", Files.readString(Path.of("sql/health.sql")));
         try (Stream<Path> files = Files.list(Path.of("java/org/pgraft/tool/doctor"))) {
             for (Path file : files.toList()) {
-                codes.addAll(matches("Finding(?:\\.on)?\\(\\s*\"(\\w+)\"", file));
+                codes.addAll(matches("Finding(?:\\.on)?\\(\\s*\"(\\w+)\"", Files.readString(file)));
             }
         }
         // That check has its own codes.
         assertTrue(codes.remove("cluster_configuration"));
         codes.addAll(List.of("setting_overridden", "settings_differ", "login", Finding.CHECK_FAILED));
 
-        assertEquals(codes, matches("(?m)^\\| `(\\w+)` \\|", Path.of("docs/reference/findings.md")));
+        String page = Files.readString(Path.of("docs/reference/metrics.md"));
+        assertEquals(codes, matches("(?m)^\\| `(\\w+)` \\|", page.substring(page.indexOf("\n## Findings\n"))));
     }
 
-    private static Set<String> matches(String pattern, Path file) throws IOException {
+    private static Set<String> matches(String pattern, String text) {
         return Pattern.compile(pattern)
-                .matcher(Files.readString(file))
+                .matcher(text)
                 .results()
                 .map(found -> found.group(1))
                 .collect(Collectors.toCollection(TreeSet::new));
