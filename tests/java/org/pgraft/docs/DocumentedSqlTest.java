@@ -41,8 +41,9 @@ import org.pgraft.harness.Timeouts;
 final class DocumentedSqlTest {
     private static final Pattern IN_A_LINE =
             Pattern.compile("`((?:SELECT|GRANT|CREATE EXTENSION|ALTER EXTENSION|SET) [^`]*)`");
-    private static final Pattern SETTING = Pattern.compile("(?m)^(pgraft\\.\\w+) *= *('[^']*'|\\S+)");
-    private static final Pattern NAME = Pattern.compile("(?<![\\w./])pgraft\\.(?!cluster\\.conf)([a-z]\\w*)");
+    private static final Pattern SETTING =
+            Pattern.compile("(?m)(?:^ *(?:> )?|`)(pgraft\\.\\w+) *= *('[^']*'|[^\\s`]+)");
+    private static final Pattern NAME = Pattern.compile("(?<![\\w./])pgraft\\.(?!cluster\\.conf|md\\b)([a-z]\\w*)");
     private static final Pattern FUNCTION = Pattern.compile("\\b(pgraft_[a-z_]+)(?=\\()");
 
     private static final Pattern DEFAULT = Pattern.compile("^\\| `(pgraft\\.\\w+)` \\|([^|]*)\\|");
@@ -137,17 +138,16 @@ final class DocumentedSqlTest {
         List<String> wrong = new ArrayList<>();
         int checked = 0;
         for (Document page : Document.all()) {
-            for (Document.Block block : page.blocks()) {
-                for (MatchResult line : SETTING.matcher(block.text().replaceAll("(?m)^> ", ""))
-                        .results()
-                        .toList()) {
-                    checked++;
-                    try (Statement statement = session.connection().createStatement()) {
-                        statement.execute("ALTER SYSTEM SET " + line.group(1) + " = " + line.group(2));
-                        statement.execute("ALTER SYSTEM RESET " + line.group(1));
-                    } catch (SQLException e) {
-                        wrong.add(block.where() + ": " + line.group() + ": " + e.getMessage());
-                    }
+            for (MatchResult line :
+                    SETTING.matcher(String.join("\n", page.lines())).results().toList()) {
+                checked++;
+                try (Statement statement = session.connection().createStatement()) {
+                    // Unlike SQL, a configuration file needs no quotes around a number with a unit.
+                    String value = line.group(2).replaceFirst("^\\d+[a-zA-Z]+$", "'$0'");
+                    statement.execute("ALTER SYSTEM SET " + line.group(1) + " = " + value);
+                    statement.execute("ALTER SYSTEM RESET " + line.group(1));
+                } catch (SQLException e) {
+                    wrong.add(page.path() + ": " + line.group() + ": " + e.getMessage());
                 }
             }
         }
