@@ -212,7 +212,7 @@ public record Members(List<MemberStatus> all) {
                 .filter(member -> !(member.is(ServerState.CONNECTING) && primaryRestarts))
                 // Without a primary, all wait for the same.
                 .map(member -> member.is(ServerState.WAITING) && primary().isEmpty()
-                        ? new ProgressLine(member.activity(), true)
+                        ? new ProgressLine("", member.activity(), true)
                         : ProgressLine.of(member.name(), member))
                 .toList();
     }

@@ -65,11 +65,10 @@ public final class Progress {
     public boolean await(Duration limit, Predicate<Members> condition) throws InterruptedException {
         return Wait.until(limit, () -> {
             last = ask();
-            if (condition.test(last)) {
-                return true;
-            }
-            filter.lines(last.activities(absent), System.nanoTime()).forEach(out::progress);
-            return false;
+            final boolean reached = condition.test(last);
+            filter.texts(reached ? List.of() : last.activities(absent), System.nanoTime())
+                    .forEach(out::progress);
+            return reached;
         });
     }
 

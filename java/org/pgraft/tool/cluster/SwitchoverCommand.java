@@ -212,7 +212,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
         }
         final Optional<Double> outage = outageSeconds();
         out.say(old + " streams from " + successor
-                + outage.map(seconds -> "; the handover took " + seconds + " seconds")
+                + outage.map(seconds -> "; writes were paused for " + seconds + " seconds")
                         .orElse(""));
         out.field("outage_seconds", outage.orElse(null));
     }

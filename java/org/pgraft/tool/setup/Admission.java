@@ -118,10 +118,10 @@ record Admission(Machine machine, Service service, Node node, Primary primary, O
             if (own != null && wanted.test(own)) {
                 return own;
             }
-            if (own != null && own.healthy() && own.detail() != null && !own.is(ServerState.UNREACHABLE)) {
-                filter.lines(List.of(ProgressLine.of(node.name(), own)), System.nanoTime())
-                        .forEach(out::progress);
-            }
+            final boolean busy =
+                    own != null && own.healthy() && own.detail() != null && !own.is(ServerState.UNREACHABLE);
+            filter.texts(busy ? List.of(ProgressLine.of(node.name(), own)) : List.of(), System.nanoTime())
+                    .forEach(out::progress);
             if (own != null && own.healthy() && own.hint() == null) {
                 worked = System.nanoTime();
             }

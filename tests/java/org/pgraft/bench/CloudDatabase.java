@@ -23,10 +23,10 @@ import org.pgraft.node.runtime.EngineThreads;
 /** Measures switchovers, crashes and checkpoints in a {@link CloudCluster}, with pgraft and with Patroni. */
 final class CloudDatabase {
     /** The part with a switchover and a crash, each between reads. */
-    static final String OUTAGES = "cloud";
+    static final String PART = "cloud";
 
     /** The part with a switchover, the minute after it, and a checkpoint. */
-    static final String CHECKPOINTS = "checkpoints";
+    static final String CHECKPOINTS_PART = "checkpoints";
 
     private static final int AFTER_SECONDS = 60;
     private static final int READ_SECONDS = 10;
@@ -96,7 +96,7 @@ final class CloudDatabase {
     private void measure(String part, int runs, EngineThreads.Action switchover) throws Exception {
         CloudCluster.measure(cluster, cloud -> {
             for (int run = 0; run < runs; run++) {
-                if (part.equals(OUTAGES)) {
+                if (part.equals(PART)) {
                     underLoad(cloud, updates -> withReads(cloud, updates, Cause.SWITCHOVER));
                     underLoad(cloud, updates -> withReads(cloud, updates, Cause.KILL));
                 } else {

@@ -29,8 +29,8 @@ final class FailoverBenchTest {
             FENCING,
             UpgradePauses.PART,
             DEBIAN,
-            CloudDatabase.OUTAGES,
-            CloudDatabase.CHECKPOINTS,
+            CloudDatabase.PART,
+            CloudDatabase.CHECKPOINTS_PART,
             HeavyWork.PART,
             IdleDatabase.PART,
             LargeClusters.PART);
@@ -84,7 +84,7 @@ final class FailoverBenchTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {CloudDatabase.OUTAGES, CloudDatabase.CHECKPOINTS})
+    @ValueSource(strings = {CloudDatabase.PART, CloudDatabase.CHECKPOINTS_PART})
     void when_a_database_on_cloud_disks_is_measured_then_the_report_is_written(String part) throws Exception {
         FailoverBench bench = new FailoverBench(part, options(part));
         assumeTrue(CloudDisk.obstacle().isEmpty(), () -> CloudDisk.obstacle().orElseThrow());

@@ -42,7 +42,9 @@ final class Report {
         Files.createDirectories(directory());
         Files.writeString(directory().resolve(part + ".md"), text);
         for (Plot plot : plots) {
-            plot.draw(directory());
+            if (!plot.draw(directory())) {
+                System.out.println(plot.name() + " is not drawn, because gnuplot is not installed");
+            }
         }
         System.out.println("the report is in " + directory().toAbsolutePath());
     }

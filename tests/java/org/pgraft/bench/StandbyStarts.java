@@ -10,7 +10,7 @@ import org.pgraft.harness.TestNode;
 record StandbyStarts(FailoverBench bench, FailoverCluster cluster) {
     private static final int RUNS = 5;
 
-    /** On a slow machine. */
+    /** Even a slow machine should reach this. */
     private static final double TARGET_SECONDS = 2.85;
 
     void run() throws Exception {

@@ -32,13 +32,13 @@ final class StableList {
                         Map.Entry::getKey, entry -> entry.getValue().equals(PREVIEW)));
     }
 
-    /** Compares the names of these kinds. A run that rewrites the list adds and removes only previews. */
+    /** Compares the names of these kinds. A run that rewrites the list removes only previews. */
     static void compare(Set<String> kinds, Collection<String> found) throws IOException {
         assertEquals(kinds, found.stream().map(StableList::kind).collect(Collectors.toSet()), "kinds that were found");
         Map<String, String> levels = levels();
         if (Boolean.getBoolean("pgraft.docs.write")) {
             missing(levels, PREVIEW, kinds, found).forEach(levels::remove);
-            found.forEach(name -> levels.putIfAbsent(name, PREVIEW));
+            found.forEach(name -> levels.putIfAbsent(name, isFormat(name) ? STABLE : PREVIEW));
             Files.write(
                     FILE,
                     levels.entrySet().stream()
@@ -56,7 +56,7 @@ final class StableList {
                         "These previews no longer exist. Say so in CHANGELOG.md, and repeat this test with"
                                 + " WRITE_DOCS=1",
                         missing(levels, PREVIEW, kinds, found))
-                + problem("These are new. Repeat this test with WRITE_DOCS=1, which lists them as previews", added);
+                + problem("These are new. Repeat this test with WRITE_DOCS=1, and check their levels", added);
         assertTrue(problems.isEmpty(), () -> FILE + " differs from this build." + problems);
     }
 
@@ -65,6 +65,7 @@ final class StableList {
         for (String line : Files.readAllLines(FILE)) {
             String[] parts = line.split(" +", 2);
             assertTrue(Set.of(STABLE, PREVIEW).contains(parts[0]), () -> FILE + " has no level for: " + line);
+            assertTrue(parts[0].equals(STABLE) || !isFormat(parts[1]), () -> "a format is always stable: " + line);
             levels.put(parts[1], parts[0]);
         }
         return levels;
@@ -79,6 +80,11 @@ final class StableList {
 
     private static String problem(String advice, List<String> names) {
         return names.isEmpty() ? "" : "\n" + advice + ":\n  " + String.join("\n  ", names);
+    }
+
+    /** Even the data of a preview stays readable. */
+    private static boolean isFormat(String name) {
+        return kind(name).equals("proto");
     }
 
     private static String kind(String name) {

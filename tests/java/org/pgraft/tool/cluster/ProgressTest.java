@@ -41,7 +41,9 @@ final class ProgressTest {
                 server("n4", "unreachable", null),
                 server("n5", "copying", "copied 47 %")));
         assertEquals(
-                List.of(new ProgressLine("n2: replaying its WAL", false), new ProgressLine("n5: copied 40 %", false)),
+                List.of(
+                        new ProgressLine("n2", "n2: replaying its WAL", false),
+                        new ProgressLine("n5", "n5: copied 40 %", false)),
                 servers.activities("n4"::equals));
     }
 
@@ -56,12 +58,21 @@ final class ProgressTest {
                 .activities(name -> false);
         List<String> harmless = List.of("n1: replaying its WAL");
         ProgressFilter filter = new ProgressFilter();
-        assertEquals(harmless, filter.lines(electing, 0));
-        assertEquals(harmless, filter.lines(electing, SECONDS.toNanos(9)));
-        assertEquals(electing.stream().map(ProgressLine::text).toList(), filter.lines(electing, SECONDS.toNanos(10)));
+        assertEquals(harmless, filter.texts(electing, 0));
+        assertEquals(harmless, filter.texts(electing, SECONDS.toNanos(9)));
+        assertEquals(electing.stream().map(ProgressLine::text).toList(), filter.texts(electing, SECONDS.toNanos(10)));
 
-        filter.lines(List.of(), SECONDS.toNanos(11));
-        assertEquals(harmless, filter.lines(electing, SECONDS.toNanos(12)), "the next server of a rolling restart");
+        filter.texts(List.of(), SECONDS.toNanos(11));
+        assertEquals(harmless, filter.texts(electing, SECONDS.toNanos(12)), "the next server of a rolling restart");
+    }
+
+    @Test
+    void when_the_errors_of_a_server_alternate_then_the_progress_still_shows_them() {
+        ProgressFilter filter = new ProgressFilter();
+        filter.texts(List.of(new ProgressLine("n1", "refused", true)), 0);
+        assertEquals(
+                List.of("timeout"),
+                filter.texts(List.of(new ProgressLine("n1", "timeout", true)), SECONDS.toNanos(10)));
     }
 
     /** Before, {@code pgraft_failover()} would be refused. */
