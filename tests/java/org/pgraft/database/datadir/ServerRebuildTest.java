@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.Test;
@@ -153,12 +154,15 @@ final class ServerRebuildTest {
     void when_a_copy_ends_while_the_next_is_ordered_then_its_files_stay_for_the_restart() throws Exception {
         Files.writeString(data.resolve("PG_VERSION"), "15\n");
         final AtomicInteger copies = new AtomicInteger();
+        final CountDownLatch ordered = new CountDownLatch(1);
         final BackupSource backup = (folder, primary, state, progress) -> {
             copies.incrementAndGet();
             // It is complete just when the next order arrives.
             while (!Thread.interrupted()) {
                 LockSupport.park();
             }
+            // Until the interrupt has returned, it can still close a file that this thread opens.
+            ordered.await();
             return true;
         };
         try (ServerRebuild rebuild = start(backup)) {
@@ -167,6 +171,7 @@ final class ServerRebuildTest {
 
             Await.until("the server must restart", () -> {
                 rebuild.copy("host=n2", Optional.empty(), FailoverState.INITIAL);
+                ordered.countDown();
                 return rebuild.isPrepared();
             });
 

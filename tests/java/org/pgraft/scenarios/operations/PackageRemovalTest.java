@@ -48,7 +48,14 @@ final class PackageRemovalTest {
     @Test
     void when_another_user_than_postgres_loads_the_library_then_that_does_not_prevent_the_removal() {
         assertResult(1, "would not start", "user=postgres; " + CHECK_WHILE_LOADED);
-        assertResult(0, "warning: process", "user=nobody; " + CHECK_WHILE_LOADED);
+        assertResult(0, mayInspectOtherUsers() ? "warning: process" : "", "user=nobody; " + CHECK_WHILE_LOADED);
+    }
+
+    /** In most containers, root lacks CAP_SYS_PTRACE, which is bit 19. The next test covers that. */
+    private static boolean mayInspectOtherUsers() {
+        String line =
+                Command.run(List.of("grep", "^CapEff:", "/proc/self/status")).text();
+        return (Long.parseUnsignedLong(line.substring("CapEff:".length()).strip(), 16) >> 19 & 1) == 1;
     }
 
     @Test
