@@ -103,7 +103,7 @@ record MembershipErrors(NodeLabels labels) {
         return new Failure(SqlState.NO_SUCH_OBJECT, "node " + node + " is not a member", "", "");
     }
 
-    /** A server tells its name with its first response. Its id would mean nothing to a user of {@code pgraft join}. */
+    /** The name of a new server is unknown until it responds, and users of {@code pgraft join} know no ids. */
     Failure couldNotConnect(int node, String address, ConnectionFailure failure) {
         final String server = labels.names().apply(node).isEmpty() ? "the new server" : labels.of(node);
         return new Failure(

@@ -180,8 +180,8 @@ public final class StatusCommand extends ClusterCommand {
         return row;
     }
 
-    /** Empty for a server that is no standby, and null if the role is unknown. */
-    private static String synchronous(MemberStatus member) {
+    /** Empty for a server that is not a standby, and null if the role is unknown. */
+    static String synchronous(MemberStatus member) {
         final String role = member.row().text("role");
         if (role == null) {
             return null;

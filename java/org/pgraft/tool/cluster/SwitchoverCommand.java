@@ -212,7 +212,7 @@ public final class SwitchoverCommand extends ClusterCommand.Timed {
         }
         final Optional<Double> outage = outageSeconds();
         out.say(old + " streams from " + successor
-                + outage.map(seconds -> "; writes were paused for " + seconds + " seconds")
+                + outage.map(seconds -> "; writes were paused for about " + seconds + " seconds")
                         .orElse(""));
         out.field("outage_seconds", outage.orElse(null));
     }
