@@ -96,10 +96,12 @@ has_option(List *options, const char *begin, const char *end)
 /* Options that an administrator can change with pgraft.jvm_options. */
 static const char *const defaults[] = {
 	/* Keep memory and threads small, because the JVM shares the machine with a database. */
-	"-Xms18m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
+	"-Xms14m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
 	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
-	/* Compiled code stays in memory, and much of it would never run again after the start. */
-	"-XX:CompileThresholdScaling=3",
+	/* Compiled code stays in memory.  Compile only what runs often, and copy only short methods into their callers. */
+	"-XX:CompileThresholdScaling=10", "-XX:C1MaxInlineSize=20",
+	/* By default, even the shortest compiled method takes 768 bytes. */
+	"-XX:+UnlockDiagnosticVMOptions", "-XX:CodeCacheMinBlockLength=1",
 	/* By default, the JVM looks for free memory after each compilation, to start and end further threads. */
 	"-XX:CICompilerCount=2", "-XX:-UseDynamicNumberOfCompilerThreads",
 	/* By default, lmdbjava assembles machine code for each function.  The calls are as fast without it. */
@@ -118,15 +120,16 @@ static const char *const defaults[] = {
 	 * By default, the JVM looks several times per second for locks and code that it
 	 * can clean up.  The engine produces little of both.
 	 */
-	"-XX:+UnlockDiagnosticVMOptions", "-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000",
-	"-Xshare:auto"};
+	"-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000", "-Xshare:auto"};
 
 /* How the heap grows, unless an administrator selects its initial size or the garbage collector. */
 static const char *const small_heap[] = {
-	/* The first full collection enlarges the space for new objects.  An idle engine needs none. */
-	"-XX:NewSize=2m", "-XX:MaxNewSize=4m",
-	/* By default, up to 70 % of the heap stay free after a full collection. */
-	"-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40", "-XX:-ShrinkHeapInSteps"};
+	/* The first full collection enlarges the space for new objects. */
+	"-XX:NewSize=2m", "-XX:MaxNewSize=3m",
+	/* Objects that live for a few seconds should end there, too.  This halves the number of full collections. */
+	"-XX:SurvivorRatio=4", "-XX:TargetSurvivorRatio=90",
+	/* By default, a full collection leaves some garbage, and up to 70 % of the heap stay free. */
+	"-XX:MarkSweepDeadRatio=0", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40", "-XX:-ShrinkHeapInSteps"};
 
 /* Options that protect the server, and that the libraries need. */
 static const char *const fixed[] = {
@@ -206,12 +209,9 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
-	/*
-	 * Clients wait for this start.  A third of its CPU time would go to compiling code that never runs again, and to
-	 * verifying the classes, which all come from the installed jars.
-	 */
+	/* Clients wait for this start, and all classes come from the installed jars. */
 	if (is_upgrading())
-		options = list_concat(options, list_make2("-XX:CompileThresholdScaling=5", "-XX:-BytecodeVerificationRemote"));
+		options = lappend(options, "-XX:-BytecodeVerificationRemote");
 	if (archive && !copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);

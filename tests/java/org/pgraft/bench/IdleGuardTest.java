@@ -40,7 +40,7 @@ final class IdleGuardTest {
      * The work of a worker.
      *
      * @param wakeUps of all threads, per heartbeat. Each message and each timer causes at least one
-     * @param collections garbage collections. Each one follows 1.6 MB of allocations
+     * @param collections garbage collections. Each one follows 1.4 MB of allocations
      */
     private record Work(double wakeUps, long collections, int threads) {
         boolean isWithin(Work limit) {
