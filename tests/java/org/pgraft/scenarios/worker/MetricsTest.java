@@ -193,6 +193,10 @@ public final class MetricsTest extends ClusterTest {
         assertEquals(0, page.get("pgraft_failover_paused"));
         assertTrue(page.containsKey("pgraft_primary_elected_timestamp_seconds{reason=\"lost\",}"), page::toString);
         assertEquals(0, page.get("pgraft_poolers"));
+        assertTrue(
+                page.containsKey(
+                        "pgraft_peer_reachable{node_id=\"" + first.number() + "\",member=\"" + first.name() + "\",}"),
+                page::toString);
         assertDescribed(page);
         assertPoolersAreShown(next, "http://" + next.host().address() + ":" + port + "/metrics");
         cluster.start(first);
