@@ -102,6 +102,10 @@ static const char *const defaults[] = {
 	"-XX:CompileThresholdScaling=10", "-XX:C1MaxInlineSize=20",
 	/* By default, even the shortest compiled method takes 768 bytes. */
 	"-XX:+UnlockDiagnosticVMOptions", "-XX:CodeCacheMinBlockLength=1",
+#ifdef __x86_64__
+	/* Each thread writes to these pages below its stack.  The default is 20, and other processors need that many. */
+	"-XX:StackShadowPages=10",
+#endif
 	/* By default, the JVM looks for free memory after each compilation, to start and end further threads. */
 	"-XX:CICompilerCount=2", "-XX:-UseDynamicNumberOfCompilerThreads",
 	/* By default, lmdbjava assembles machine code for each function.  The calls are as fast without it. */
