@@ -126,6 +126,13 @@ static const char *const defaults[] = {
 	 */
 	"-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000", "-Xshare:auto"};
 
+/*
+ * Patterns for methods that are usually short.  Their own compiled code is no longer used when their callers have
+ * a copy, but it stays in memory.  The JVM cannot select methods by their length.
+ */
+static const char *const short_methods[] = {
+	"*::<init>", "*::get*", "*::set*", "*::is*", "*::has*", "*::access$*", "*$$Lambda*::*", "java.lang.invoke.*::*"};
+
 /* How the heap grows, unless an administrator selects its initial size or the garbage collector. */
 static const char *const small_heap[] = {
 	/* The first full collection enlarges the space for new objects. */
@@ -160,6 +167,17 @@ add_all(List *options, const char *const *texts, int count)
 {
 	for (int i = 0; i < count; i++)
 		options = lappend(options, unconstify(char *, texts[i]));
+	return options;
+}
+
+/* Lets short methods wait for 16 times as many calls as others before they are compiled. */
+static List *
+add_short_methods(List *options)
+{
+	/* By default, the JVM prints each command. */
+	options = lappend(options, "-XX:CompileCommand=quiet");
+	for (size_t i = 0; i < lengthof(short_methods); i++)
+		options = lappend(options, psprintf("-XX:CompileCommand=CompileThresholdScaling,%s,16.0", short_methods[i]));
 	return options;
 }
 
@@ -213,6 +231,7 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 	}
 	options = lappend(options, psprintf("-Xmx%dm", pgraft_jvm_heap));
 	options = add_all(options, defaults, lengthof(defaults));
+	options = add_short_methods(options);
 	/* Clients wait for this start, and all classes come from the installed jars. */
 	if (is_upgrading())
 		options = lappend(options, "-XX:-BytecodeVerificationRemote");
