@@ -96,10 +96,10 @@ final class Release implements AutoCloseable {
                     // Each attempt starts programs, and the pods need the CPU.
                     Thread.sleep(2000);
                     return attempt("kubectl exec " + text("SHOW pgraft.name") + " -- psql -XAtc \"" + query + "\"")
-                            .text()
-                            .strip();
+                            .text();
                 },
-                (members + "/" + members)::equals);
+                // An image with another C library adds a warning about collations.
+                output -> output.lines().anyMatch((members + "/" + members)::equals));
         run("kubectl rollout status statefulset/db && kubectl rollout status statefulset/db-pooler");
     }
 
