@@ -130,8 +130,11 @@ static const char *const defaults[] = {
  * Patterns for methods that are usually short.  Their own compiled code is no longer used when their callers have
  * a copy, but it stays in memory.  The JVM cannot select methods by their length.
  */
-static const char *const short_methods[] = {"*::<init>", "*::get*",		"*::set*",		 "*::is*",
-											"*::has*",	 "*::access$*", "*$$Lambda*::*", "java.lang.invoke.*::*"};
+static const char *const short_methods[] = {
+	/* Constructors and accessors. */
+	"*::<init>", "*::get*", "*::set*", "*::is*", "*::has*",
+	/* Methods that the compiler or the JVM generates. */
+	"*::access$*", "*$$Lambda*::*", "java.lang.invoke.*::*"};
 
 /* How the heap grows, unless an administrator selects its initial size or the garbage collector. */
 static const char *const small_heap[] = {
