@@ -89,6 +89,8 @@ final class Release implements AutoCloseable {
         String query =
                 "SELECT count(*) || '/' || count(*) FILTER (WHERE is_voter AND f.state IN ('running', 'streaming'))"
                         + " FROM pgraft_members() LEFT JOIN pgraft_failover_status() f USING (name)";
+        // The image for the upgrade has another C library.
+        String collationWarning = "WARNING: .* collation version mismatch\\nDETAIL: .*\\nHINT: .*";
         Await.value(
                 "the cluster has " + members + " members",
                 DEADLINE,
@@ -96,10 +98,11 @@ final class Release implements AutoCloseable {
                     // Each attempt starts programs, and the pods need the CPU.
                     Thread.sleep(2000);
                     return attempt("kubectl exec " + text("SHOW pgraft.name") + " -- psql -XAtc \"" + query + "\"")
-                            .text();
+                            .text()
+                            .replaceAll(collationWarning, "")
+                            .strip();
                 },
-                // An image with another C library adds a warning about collations.
-                output -> output.lines().anyMatch((members + "/" + members)::equals));
+                (members + "/" + members)::equals);
         run("kubectl rollout status statefulset/db && kubectl rollout status statefulset/db-pooler");
     }
 
