@@ -167,11 +167,6 @@ public final class FailoverLeader {
         archived = Math.max(archived, latest);
     }
 
-    /** Learns what a member knows about the WAL of the servers. */
-    public synchronized void flushed(FlushedWal known) {
-        flushed = flushed.with(known);
-    }
-
     /**
      * The part of a report that needs a round at once, mostly because an election waits for it. It is not a record,
      * because Java would generate the code for its comparison during the first election.
@@ -197,27 +192,28 @@ public final class FailoverLeader {
             throws PgraftException {
         final FailoverReport message = FailoverReport.decode(server);
         final ServerReport report = message.server();
-        archived(message.archivedTimeline());
-        flushed(message.flushed());
+        final LeaderView answer = received(message, state, members, leaderNanos);
         final List<Object> now = progressOf(report);
         if (!now.equals(progress.put(report.node(), now))) {
             requestRound.run();
         }
-        return received(report, message.needsRestart(), state, members, leaderNanos);
+        return answer;
     }
 
     /**
-     * Receives a report.
+     * Receives a report. Other threads must see all of it or nothing: compared with the flushed WAL of this report, the
+     * last one would show an outdated server.
      *
-     * @param restart whether the server needs to restart
      * @param leaderNanos how long the leader lease is still valid
      * @return the answer, and the duration of the renewed lease, counted from the time of the report
      */
-    public synchronized LeaderView received(
-            ServerReport report, boolean restart, FailoverState state, Set<Integer> members, long leaderNanos) {
+    synchronized LeaderView received(
+            FailoverReport message, FailoverState state, Set<Integer> members, long leaderNanos) {
+        final ServerReport report = message.server();
         final long now = clock.nanos();
         reports.put(report.node(), new Received(report, now, new AtomicLong(now)));
-        flushed = flushed.with(report, state);
+        flushed = flushed.with(message.flushed()).with(report, state);
+        archived(message.archivedTimeline());
         see(state, now);
         final long granted = lease.renew(report, state, leaderNanos, now);
         final Map<Integer, LeaderView.Server> servers = new HashMap<>();
@@ -243,7 +239,7 @@ public final class FailoverLeader {
                 NoPrimary.explain(decision, state, cluster(state, members, now), names),
                 restarts.mayRestart(
                         report.node(),
-                        restart && !isLearner.test(report.node()),
+                        message.needsRestart() && !isLearner.test(report.node()),
                         running(fresh.keySet()),
                         voters(members),
                         now),

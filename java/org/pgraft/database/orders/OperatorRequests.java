@@ -201,10 +201,11 @@ public record OperatorRequests(
         if (server.hangs()) {
             return Optional.of("does not replay its WAL");
         }
-        if (!server.promotable()
-                || server.outdated()
-                || !primary.serving().standbys().containsKey(node)) {
+        if (!server.promotable() || !primary.serving().standbys().containsKey(node)) {
             return Optional.of("does not stream from the primary");
+        }
+        if (server.outdated()) {
+            return Optional.of("has not caught up since its files were replaced");
         }
         if (state.lossMax() == FailoverSettings.NO_LOSS
                 && state.quorums().stream().noneMatch(quorum -> quorum.servers().contains(node))) {

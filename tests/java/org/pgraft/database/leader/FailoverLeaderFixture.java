@@ -10,6 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.pgraft.database.health.Obstacle;
 import org.pgraft.database.health.requirements.Lacks;
 import org.pgraft.database.rules.CommitQuorum;
+import org.pgraft.database.rules.FailoverReport;
 import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.FlushedWal;
 import org.pgraft.database.rules.LeaderView;
@@ -66,6 +67,9 @@ abstract class FailoverLeaderFixture {
     /** The server that has lost its files, 0 for none. */
     int empty;
 
+    /** Runs when the leader requests a round. */
+    Runnable round = () -> {};
+
     FailoverState state = new FailoverState(
             5,
             2,
@@ -92,7 +96,7 @@ abstract class FailoverLeaderFixture {
                 () -> nanos(now),
                 System::currentTimeMillis,
                 PrimaryLease.Timeouts.ofMillis(LEASE, electionTimeout, FENCE_WAIT),
-                () -> {});
+                () -> round.run());
     }
 
     static long nanos(long millis) {
@@ -114,8 +118,8 @@ abstract class FailoverLeaderFixture {
                 .upstream(new Upstream(receiving && role == Role.STANDBY, 0))
                 .serving(new Serving(200, 0, 0, role == Role.PRIMARY, Map.of()))
                 .build();
-        return leader.received(
-                report.withFault(role == Role.PRIMARY ? fault : Fault.NONE), restart, state, ALL, nanos(leaderLease));
+        final ServerReport sent = report.withFault(role == Role.PRIMARY ? fault : Fault.NONE);
+        return leader.received(new FailoverReport(sent, restart, 0, FlushedWal.NONE), state, ALL, nanos(leaderLease));
     }
 
     long reportPrimary() {

@@ -158,6 +158,10 @@ final class OperatorRequestsTest {
         assertEquals(
                 "It is 100 MB behind the primary.",
                 refuse(Kind.SWITCHOVER, "n3", false).detail());
+        reports.put(3, reports.get(3).asOutdated());
+        assertEquals(
+                "It has not caught up since its files were replaced.",
+                refuse(Kind.SWITCHOVER, "n3", false).detail());
         connected.remove(3);
         primary();
         assertEquals(
