@@ -176,9 +176,10 @@ public class FailoverCluster {
     }
 
     /** Waits until a server admits clients as the primary, and returns a session of it. */
-    public Session awaitSession() throws InterruptedException, SQLException {
+    public Session awaitSession() throws InterruptedException {
         primary();
-        return connect();
+        // on a busy machine, its lease can have expired again
+        return Await.value("the primary admits a client", this::connect, session -> true);
     }
 
     /** Connects to the primary with the addresses of all servers, as applications do. Fails if there is none. */
