@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>While there is no primary, it also looks for WAL that this server lacks; see {@link #ahead}.
  *
  * <p>Threads: one thread at a time calls {@link #round}, {@link #report} and {@link #ahead}, any thread the other
- * methods. One thread runs the searches for timelines.
+ * methods. One thread runs the searches for timelines. The lock of this object protects their start.
  */
 public final class ArchivedTimelines implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ArchivedTimelines.class);
@@ -51,7 +51,7 @@ public final class ArchivedTimelines implements AutoCloseable {
 
     private volatile boolean searched;
     private volatile Future<?> search = CompletableFuture.completedFuture(null);
-    private volatile long dueNanos;
+    private long dueNanos;
     private long reported;
 
     /** The last answer in this outage. Each outage has a new one, so that a late answer has no effect. */
@@ -71,10 +71,12 @@ public final class ArchivedTimelines implements AutoCloseable {
         this.command = command;
     }
 
-    /** Uses another {@code restore_command} from now on, and searches again. */
-    public void setCommand(String changed) {
-        command = changed;
-        dueNanos = 0;
+    /** Uses this {@code restore_command} from now on, and searches again, unless a search with it is running. */
+    public synchronized void setCommand(String reloaded) {
+        if (search.isDone() || !reloaded.equals(command)) {
+            command = reloaded;
+            dueNanos = 0;
+        }
     }
 
     /** The latest timeline that was found; 0 if there is none, or if it is not known. */
@@ -112,35 +114,41 @@ public final class ArchivedTimelines implements AutoCloseable {
      *
      * @param known a timeline that is in use. Only later ones are searched
      */
-    public void round(long known, long nowNanos) {
+    public synchronized void round(long known, long nowNanos) {
         if (command.isEmpty() || (dueNanos != 0 && nowNanos - dueNanos < 0)) {
             return;
         }
         dueNanos = nowNanos + INTERVAL_NANOS;
         // If the last search has not ended, its command hangs.
         search.cancel(true);
-        search = thread.submit(() -> search(Math.max(known, latest)));
+        final String used = command;
+        search = thread.submit(() -> search(Math.max(known, latest), used));
     }
 
-    private void search(long known) {
+    private void search(long known, String used) {
         if (known > latest) {
             start = known;
         }
         try {
-            for (long next = known + 1; next <= known + FOUND_MAX && exists(next); next++) {
+            for (long next = known + 1; next <= known + FOUND_MAX && exists(next, used); next++) {
                 latest = next;
             }
         } catch (IOException e) {
             LOG.warn("could not look for timelines in the WAL archive: {}", e.toString());
         } catch (InterruptedException e) {
-            LOG.warn("stopped looking for timelines in the WAL archive, because restore_command did not end");
+            if (used.equals(command)) {
+                LOG.warn("stopped looking for timelines in the WAL archive, because restore_command did not end");
+            }
         } finally {
-            searched = true;
+            // After a change of the command, the first election waits for the search with the new one.
+            if (used.equals(command)) {
+                searched = true;
+            }
         }
     }
 
-    private boolean exists(long timeline) throws IOException, InterruptedException {
-        return new ArchiveReader(data, command)
+    private boolean exists(long timeline, String used) throws IOException, InterruptedException {
+        return new ArchiveReader(data, used)
                 .history(timeline)
                 .filter(text -> !WalEnd.forks(text).isEmpty())
                 .isPresent();

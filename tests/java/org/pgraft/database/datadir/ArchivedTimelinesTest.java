@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -55,6 +56,46 @@ final class ArchivedTimelinesTest {
             archive.setCommand(copy());
             archive.round(9, 2);
             Await.value("the latest timeline", archive::latest, found -> found == 11);
+        }
+    }
+
+    /** Creates the file NAME.started, and waits for the file NAME before it copies. */
+    private String slowCopy(String name) {
+        Path gate = root.resolve(name);
+        return "touch " + gate + ".started; until [ -e " + gate + " ]; do sleep 0.05; done; " + copy();
+    }
+
+    private void awaitStart(String name) throws Exception {
+        Await.until("the command runs", () -> Files.exists(root.resolve(name + ".started")));
+    }
+
+    @Test
+    void when_the_configuration_is_reloaded_during_a_search_then_the_search_continues() throws Exception {
+        String command = "echo %f >>" + root.resolve("called") + "; " + slowCopy("answer");
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, true, command)) {
+            archive.round(10, 1);
+            awaitStart("answer");
+            archive.setCommand(command);
+            archive.round(10, 2);
+            Files.createFile(root.resolve("answer"));
+            Await.value("the latest timeline", archive::latest, found -> found == 11);
+            Await.until("the search has ended", archive::hasSearched);
+            assertEquals(List.of("0000000B.history", "0000000C.history"), Files.readAllLines(root.resolve("called")));
+        }
+    }
+
+    @Test
+    void when_the_command_changes_during_the_first_search_then_only_the_new_search_counts() throws Exception {
+        try (ArchivedTimelines archive = new ArchivedTimelines(data, true, slowCopy("old"))) {
+            archive.round(9, 1);
+            awaitStart("old");
+            archive.setCommand(slowCopy("new"));
+            archive.round(9, 2);
+            awaitStart("new");
+            assertFalse(archive.hasSearched());
+            Files.createFile(root.resolve("new"));
+            Await.until("the search has ended", archive::hasSearched);
+            assertEquals(11, archive.latest());
         }
     }
 
