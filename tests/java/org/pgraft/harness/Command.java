@@ -34,7 +34,8 @@ public final class Command {
                         .start();
                 if (!process.waitFor(seconds, TimeUnit.SECONDS)) {
                     process.destroyForcibly();
-                    throw new IllegalStateException("timed out after " + seconds + " s: " + command);
+                    throw new IllegalStateException(
+                            "timed out after " + seconds + " s: " + command + "\n" + Files.readString(file.toPath()));
                 }
                 return new Output(process.exitValue(), Files.readString(file.toPath()));
             } finally {
