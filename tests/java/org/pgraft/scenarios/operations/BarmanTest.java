@@ -15,6 +15,7 @@ import org.pgraft.harness.TestNode;
 
 /** Barman with the settings and commands of the guide. A script stands in for SSH. */
 @Tag("long")
+@Tag("timing") // a restore starts Barman for each WAL file, which needs the whole machine
 final class BarmanTest extends BackupFixture {
     private static final String GUIDE = "back-up-the-database.md";
 
