@@ -30,8 +30,12 @@ final class SiteKeeper {
     /** The shortest of so many round trips counts, because a busy machine delays some of them. */
     private static final int ROUND_TRIPS = 32;
 
+    /** After a start, the engine loads and compiles code, and the server catches up. That delays all round trips. */
+    private static final long WARM_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
+
     private final RoundContext context;
     private final ClusterAccess group;
+    private final long startNanos;
 
     /** The monitor of this array guards it and {@link #answers}. */
     private final long[] roundTripNanos = new long[ROUND_TRIPS];
@@ -49,6 +53,7 @@ final class SiteKeeper {
     SiteKeeper(RoundContext context) {
         this.context = context;
         this.group = context.group();
+        this.startNanos = context.clock().nanos();
     }
 
     /** Called when the leader has answered a report. */
@@ -80,6 +85,7 @@ final class SiteKeeper {
                 context.machine().boot().differs(),
                 context.server().maintenance().isConfigured(),
                 (int) TimeUnit.NANOSECONDS.toMillis(shortest),
+                context.clock().nanos() - startNanos < WARM_UP_NANOS,
                 context.machine().connections().results()));
         return group.isLearner(self.node()) ? member.asLearner() : member;
     }

@@ -129,6 +129,7 @@ final class ReportCodec {
                 .setReadOnly(site.readOnly())
                 .setMayLead(site.mayLead())
                 .setRoundTripMillis(site.roundTripMillis())
+                .setWarmingUp(site.warmingUp())
                 .setCold(site.cold())
                 .setRebooted(site.rebooted())
                 .setConfigured(site.configured())
@@ -144,6 +145,7 @@ final class ReportCodec {
                 in.getRebooted(),
                 in.getConfigured(),
                 in.getRoundTripMillis(),
+                in.getWarmingUp(),
                 in.getConnectionsMap());
     }
 

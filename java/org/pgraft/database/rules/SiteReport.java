@@ -13,6 +13,7 @@ import org.pgraft.node.settings.FailoverSettings;
  * @param rebooted whether its machine had restarted before that start
  * @param configured whether its server needs no restart for the configuration that it has received at its start
  * @param roundTripMillis the shortest of its last round trips to the leader
+ * @param warmingUp whether its engine has just started, so that its round trips can still become much shorter
  * @param connections by node id, whether it can connect to another member; absent if that was not tested yet
  */
 public record SiteReport(
@@ -23,10 +24,11 @@ public record SiteReport(
         boolean rebooted,
         boolean configured,
         int roundTripMillis,
+        boolean warmingUp,
         Map<Integer, Boolean> connections) {
     /** A member of a running cluster without sites. */
     public static final SiteReport DEFAULT =
-            new SiteReport(FailoverSettings.DEFAULT_SITE, false, true, false, false, true, 0, Map.of());
+            new SiteReport(FailoverSettings.DEFAULT_SITE, false, true, false, false, true, 0, false, Map.of());
 
     public SiteReport {
         connections = Map.copyOf(connections);

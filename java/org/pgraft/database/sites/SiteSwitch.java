@@ -11,6 +11,7 @@ import org.pgraft.database.rules.FailoverState;
 import org.pgraft.database.rules.Orders;
 import org.pgraft.database.rules.PrimaryDecision.Cluster;
 import org.pgraft.database.rules.ServerReport;
+import org.pgraft.database.rules.SiteReport;
 import org.pgraft.database.rules.Sites;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
@@ -131,7 +132,7 @@ public record SiteSwitch(
                         SEE_STATUS);
             }
             requireConnections(message, report);
-            requireTimeouts(server, report.member().site().roundTripMillis());
+            requireTimeouts(server, report.member().site());
             candidates += report.member().site().mayLead() ? 1 : 0;
         }
         if (candidates == 0) {
@@ -196,15 +197,23 @@ public record SiteSwitch(
         }
     }
 
-    private void requireTimeouts(String server, long roundTripMillis) throws PgraftException {
-        final long needed = ROUND_TRIPS_PER_LEASE * roundTripMillis;
-        if (needed > limits.leaseMillis()) {
-            throw refused(
-                    "pgraft.election_timeout is too short for the distance between the sites",
-                    server + "needs " + roundTripMillis + " ms for a round trip to the leader.",
-                    "Run pgraft config set pgraft.election_timeout=" + electionSeconds(needed)
-                            + "s, and pgraft restart.");
+    private void requireTimeouts(String server, SiteReport site) throws PgraftException {
+        final long needed = ROUND_TRIPS_PER_LEASE * (long) site.roundTripMillis();
+        if (needed <= limits.leaseMillis()) {
+            return;
         }
+        final String slow = "needs " + site.roundTripMillis() + " ms for a round trip to the leader.";
+        if (site.warmingUp()) {
+            throw new PgraftException(
+                    SqlState.NOT_ACCEPTED,
+                    "the distance between the sites is not known yet",
+                    server + "has just started, and " + slow,
+                    "Retry in a few seconds.");
+        }
+        throw refused(
+                "pgraft.election_timeout is too short for the distance between the sites",
+                server + slow,
+                "Run pgraft config set pgraft.election_timeout=" + electionSeconds(needed) + "s, and pgraft restart.");
     }
 
     /** An election timeout that gives this lease, with a margin. */

@@ -102,7 +102,7 @@ final class SiteMachine {
         final Map<Integer, Boolean> connections =
                 members.stream().collect(Collectors.toMap(node -> node, node -> true));
         final ServerReport.Member member =
-                plain.member().with(new SiteReport(site, false, true, cold, true, true, 0, connections));
+                plain.member().with(new SiteReport(site, false, true, cold, true, true, 0, false, connections));
         return new ServerReport(
                 generation.voters.contains(node()) ? member : member.asLearner(),
                 plain.data(),

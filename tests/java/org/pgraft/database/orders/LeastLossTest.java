@@ -79,7 +79,7 @@ final class LeastLossTest {
     }
 
     private void reportWithoutPriority(boolean mayLead, long position) {
-        final SiteReport site = new SiteReport("b", false, mayLead, false, false, true, 0, Map.of());
+        final SiteReport site = new SiteReport("b", false, mayLead, false, false, true, 0, false, Map.of());
         servers.reports.put(
                 3,
                 standby(3).priority(0).site(site).promised(2).end(2, position).build());

@@ -27,7 +27,7 @@ final class SitesTest extends PrimaryDecisionFixture {
     }
 
     private void reportSite(int node, String site, boolean cold, boolean rebooted) {
-        SiteReport report = new SiteReport(site, false, true, cold, rebooted, true, 0, Map.of());
+        SiteReport report = new SiteReport(site, false, true, cold, rebooted, true, 0, false, Map.of());
         ServerReport old = reports.get(node);
         reports.put(
                 node,

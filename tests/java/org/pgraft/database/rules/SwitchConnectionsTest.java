@@ -17,7 +17,7 @@ import org.pgraft.node.protocol.Failure;
 import org.pgraft.node.protocol.PgraftException;
 import org.pgraft.node.protocol.SqlState;
 
-/** Node 3 shall take over for site b. The tests differ in what node 2 knows about its connection to it. */
+/** Node 3 shall take over for site b. The tests differ in what the members know about their connections. */
 final class SwitchConnectionsTest extends PrimaryDecisionFixture {
     private static final Standby STREAMING = new Standby(500, 0);
 
@@ -88,6 +88,40 @@ final class SwitchConnectionsTest extends PrimaryDecisionFixture {
         assertEquals("b", switchSite(true).sites().target());
     }
 
+    @Test
+    void when_a_round_trip_takes_too_long_then_the_switch_is_refused() {
+        addDistantStandby(101, false);
+
+        assertEquals(SqlState.WRONG_STATE, refusal().sqlState());
+        assertEquals(
+                "Run pgraft config set pgraft.election_timeout=2s, and pgraft restart.",
+                refusal().hint());
+    }
+
+    @Test
+    void when_a_round_trip_takes_too_long_just_after_a_start_then_the_order_must_be_repeated() {
+        addDistantStandby(101, true);
+
+        assertEquals(SqlState.NOT_ACCEPTED, refusal().sqlState());
+        assertEquals(
+                "Server \"n3\" has just started, and needs 101 ms for a round trip to the leader.",
+                refusal().detail());
+    }
+
+    @Test
+    void when_a_round_trip_is_short_enough_just_after_a_start_then_the_switch_does_not_wait() throws Exception {
+        addDistantStandby(100, true);
+
+        assertEquals("b", switchSite().sites().target());
+    }
+
+    private void addDistantStandby(int roundTripMillis, boolean warmingUp) {
+        add(ReportBuilder.standby(2).site(site("a", Map.of(3, true))));
+        add(ReportBuilder.standby(3)
+                .site(new SiteReport(
+                        "b", false, true, false, false, true, roundTripMillis, warmingUp, Map.of(1, true, 2, true))));
+    }
+
     private void addPrimary(Map<Integer, Standby> standbys) {
         add(ReportBuilder.primary(1)
                 .site(site("a", Map.of(2, true, 3, true)))
@@ -100,7 +134,7 @@ final class SwitchConnectionsTest extends PrimaryDecisionFixture {
     }
 
     private static SiteReport site(String name, Map<Integer, Boolean> connections) {
-        return new SiteReport(name, false, true, false, false, true, 0, connections);
+        return new SiteReport(name, false, true, false, false, true, 0, false, connections);
     }
 
     private Orders switchSite() throws PgraftException {
