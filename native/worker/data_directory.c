@@ -22,6 +22,26 @@
 /* Approximate size of the temporary files at a start of the JVM. */
 #define PROBE_BYTES (1024 * 1024)
 
+static bool
+is_full(int error)
+{
+	return error == ENOSPC || error == EDQUOT;
+}
+
+static const char *
+explain_disk_error(const char *directory, int error)
+{
+	if (is_full(error))
+		return psprintf("the file system of directory \"%s\" is full: %s. Free some disk space. The node restarts "
+						"automatically. No acknowledged write is lost.",
+						directory, strerror(error));
+	return psprintf(
+		"the disk of directory \"%s\" fails: %s. Check the kernel log for disk errors. The node restarts automatically "
+		"when the disk works again. If the disk is broken, replace the node with pgraft join --replace or "
+		"pgraft_replace_node().",
+		directory, strerror(error));
+}
+
 /*
  * Returns NULL, or the reason why the directory cannot be used. The rules for
  * owner and permissions are those of PostgreSQL's data directory.
@@ -32,7 +52,11 @@ make_directory(const char *path)
 	struct stat status;
 
 	if (mkdir(path, S_IRWXU) != 0 && errno != EEXIST)
+	{
+		if (errno == EIO || is_full(errno))
+			return explain_disk_error(path, errno);
 		return psprintf("could not create directory \"%s\": %s", path, strerror(errno));
+	}
 	if (stat(path, &status) != 0)
 		return psprintf("could not access directory \"%s\": %s", path, strerror(errno));
 	if (!S_ISDIR(status.st_mode))
@@ -75,26 +99,6 @@ probe_disk(const char *directory)
 		(void) unlink(path);
 	}
 	return error;
-}
-
-static bool
-is_full(int error)
-{
-	return error == ENOSPC || error == EDQUOT;
-}
-
-static const char *
-explain_disk_error(const char *directory, int error)
-{
-	if (is_full(error))
-		return psprintf("the file system of directory \"%s\" is full: %s. Free some disk space. The node restarts "
-						"automatically. No acknowledged write is lost.",
-						directory, strerror(error));
-	return psprintf(
-		"the disk of directory \"%s\" fails: %s. Check the kernel log for disk errors. The node restarts automatically "
-		"when the disk works again. If the disk is broken, replace the node with pgraft join --replace or "
-		"pgraft_replace_node().",
-		directory, strerror(error));
 }
 
 static void
