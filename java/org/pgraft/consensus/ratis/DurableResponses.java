@@ -16,6 +16,7 @@ import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -44,6 +45,8 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *
  * <p>Found by reading the source. Remove this class when Ratis waits for the disk in both cases, and checks the term
  * again.
+ *
+ * <p>All entries and snapshots pass here, so this class also calls {@link LatestConfiguration}.
  *
  * <p>Thread-safe. Blocks only while Ratis holds its lock. A delayed response completes on the JVM's thread for delays.
  */
@@ -79,22 +82,28 @@ final class DurableResponses implements InvocationHandler {
         if (method.getName().equals("appendEntriesAsync")) {
             return append((AppendEntriesRequestProto) arguments[0]);
         }
+        if (method.getName().equals("installSnapshot")) {
+            return install((InstallSnapshotRequestProto) arguments[0]);
+        }
         // Otherwise, invoke() looks for its caller on the stack each time.
         method.trySetAccessible();
         try {
-            final Object result = method.invoke(server, arguments);
-            if (result instanceof InstallSnapshotReplyProto installed
-                    && installed.getResult() == InstallSnapshotResult.SUCCESS
-                    && ((InstallSnapshotRequestProto) arguments[0])
-                            .getSnapshotChunk()
-                            .getDone()) {
-                // Ratis has forgotten what it had to do on disk, and continues after the snapshot.
-                replaced.set(CompletableFuture.completedFuture(null));
-            }
-            return result;
+            return method.invoke(server, arguments);
         } catch (InvocationTargetException e) {
             throw e.getCause();
         }
+    }
+
+    private InstallSnapshotReplyProto install(InstallSnapshotRequestProto part) throws IOException {
+        final long term = currentTerm(groupOf(part.getServerRequest()));
+        final InstallSnapshotReplyProto response =
+                server.installSnapshot(LatestConfiguration.withoutOutdated(part, term));
+        if (response.getResult() == InstallSnapshotResult.SUCCESS
+                && part.getSnapshotChunk().getDone()) {
+            // Ratis has forgotten what it had to do on disk, and continues after the snapshot.
+            replaced.set(CompletableFuture.completedFuture(null));
+        }
+        return response;
     }
 
     private CompletableFuture<AppendEntriesReplyProto> append(AppendEntriesRequestProto message) throws IOException {
@@ -102,7 +111,7 @@ final class DurableResponses implements InvocationHandler {
         if (replacesEntries(message)) {
             replaced.updateAndGet(earlier -> CompletableFuture.allOf(earlier, appended));
         }
-        return server.appendEntriesAsync(message)
+        return appendToLog(message)
                 .whenComplete((response, failure) -> {
                     if (failure == null) {
                         appended.complete(null);
@@ -112,7 +121,7 @@ final class DurableResponses implements InvocationHandler {
                     if (response.getResult() != AppendResult.SUCCESS || response.getMatchIndex() < 0) {
                         return CompletableFuture.completedFuture(response);
                     }
-                    final long term = currentTerm(groupOf(message));
+                    final long term = currentTerm(groupOf(message.getServerRequest()));
                     if (term != message.getLeaderTerm()) {
                         return CompletableFuture.completedFuture(response.toBuilder()
                                 .setResult(AppendResult.NOT_LEADER)
@@ -121,9 +130,24 @@ final class DurableResponses implements InvocationHandler {
                                 .build());
                     }
                     final CompletableFuture<AppendEntriesReplyProto> durable = new CompletableFuture<>();
-                    completeWhenDurable(durable, response, groupOf(message), System.nanoTime());
+                    completeWhenDurable(durable, response, groupOf(message.getServerRequest()), System.nanoTime());
                     return durable;
                 });
+    }
+
+    /** When this method returns, the entries are in the log, unless Ratis has rejected them. */
+    private CompletableFuture<AppendEntriesReplyProto> appendToLog(AppendEntriesRequestProto message)
+            throws IOException {
+        if (message.getEntriesCount() == 0) {
+            return server.appendEntriesAsync(message);
+        }
+        final RaftServer.Division member = server.getDivision(groupOf(message.getServerRequest()));
+        final boolean atRisk = LatestConfiguration.isAtRisk(member.getRaftLog(), message);
+        final CompletableFuture<AppendEntriesReplyProto> response = server.appendEntriesAsync(message);
+        if (atRisk) {
+            LatestConfiguration.restore(member, message);
+        }
+        return response;
     }
 
     /**
@@ -146,7 +170,8 @@ final class DurableResponses implements InvocationHandler {
         if (message.getEntriesCount() == 0) {
             return false;
         }
-        final RaftLog log = server.getDivision(groupOf(message)).getRaftLog();
+        final RaftLog log =
+                server.getDivision(groupOf(message.getServerRequest())).getRaftLog();
         final long first = message.getEntries(0).getIndex();
         final long last = Math.min(first + message.getEntriesCount(), log.getNextIndex()) - 1;
         final TermIndex present = last < first ? null : log.getTermIndex(last);
@@ -154,8 +179,8 @@ final class DurableResponses implements InvocationHandler {
                 && present.getTerm() != message.getEntries((int) (last - first)).getTerm();
     }
 
-    private static RaftGroupId groupOf(AppendEntriesRequestProto message) {
-        return RaftGroupId.valueOf(message.getServerRequest().getRaftGroupId().getId());
+    private static RaftGroupId groupOf(RaftRpcRequestProto header) {
+        return RaftGroupId.valueOf(header.getRaftGroupId().getId());
     }
 
     private void completeWhenDurable(

@@ -11,6 +11,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import javax.management.ObjectName;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.proto.RaftProtos.RaftPeerRole;
 import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.DivisionProperties;
@@ -42,6 +43,7 @@ final class RatisInternals {
     private static final Method SET_ROLE = method(MEMBER, "setRole", RaftPeerRole.class, Object.class);
     private static final Method GET_FOLLOWER_STATE = method(IMPL + "RoleInfo", "getFollowerState");
     private static final Method CATCH_UP = method(IMPL + "FollowerInfoImpl", "catchUp");
+    private static final Method ADD_CONFIGURATION = method(IMPL + "ServerState", "setRaftConf", LogEntryProto.class);
     private static final Field LAST_MESSAGE = field(IMPL + "FollowerState", "lastRpcTime");
     private static final Field SENDERS = field(IMPL + "LeaderStateImpl", "senders");
     private static final Field APPENDERS = field(IMPL + "LeaderStateImpl$SenderList", "senders");
@@ -71,6 +73,11 @@ final class RatisInternals {
 
     static void setRole(RaftServer.Division member, RaftPeerRole role) {
         call(SET_ROLE, member, role, "its configuration");
+    }
+
+    /** Adds the configuration of an entry of the log. The one with the highest index counts. */
+    static void addConfiguration(RaftServer.Division member, LogEntryProto entry) {
+        call(ADD_CONFIGURATION, get(STATE, member), entry);
     }
 
     /** Sets the time of the leader's last message. Returns false if the member is no follower. */

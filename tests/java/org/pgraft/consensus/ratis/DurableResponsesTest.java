@@ -29,6 +29,7 @@ import org.apache.ratis.proto.RaftProtos.RaftGroupIdProto;
 import org.apache.ratis.proto.RaftProtos.RaftRpcRequestProto;
 import org.apache.ratis.protocol.RaftGroupId;
 import org.apache.ratis.server.DivisionInfo;
+import org.apache.ratis.server.RaftConfiguration;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.ServerFactory;
 import org.apache.ratis.server.protocol.TermIndex;
@@ -64,14 +65,19 @@ final class DurableResponsesTest {
         RaftLog log = Fake.of(RaftLog.class, (method, arguments) -> switch (method) {
             case "getFlushIndex" -> flushIndex;
             case "getNextIndex" -> 8L;
+            case "getLastCommittedIndex" -> 6L;
             case "getTermIndex" -> TermIndex.valueOf(lastTerm, (long) arguments[0]);
             default -> throw new UnsupportedOperationException(method);
         });
         DivisionInfo info = Fake.of(
                 DivisionInfo.class,
                 (method, arguments) -> method.equals("getCurrentTerm") ? (Object) currentTerm : (Object) true);
-        RaftServer.Division member =
-                Fake.of(RaftServer.Division.class, (method, arguments) -> method.equals("getInfo") ? info : log);
+        RaftConfiguration configuration = Fake.of(RaftConfiguration.class, (method, arguments) -> 7L);
+        RaftServer.Division member = Fake.of(RaftServer.Division.class, (method, arguments) -> switch (method) {
+            case "getInfo" -> info;
+            case "getRaftConf" -> configuration;
+            default -> log;
+        });
         return Fake.of(RaftServer.class, (method, arguments) -> switch (method) {
             case "appendEntriesAsync" -> responses.get();
             case "installSnapshot" -> InstallSnapshotReplyProto.getDefaultInstance();
@@ -213,6 +219,7 @@ final class DurableResponsesTest {
                 .addEntries(LogEntryProto.newBuilder().setTerm(2).setIndex(7))
                 .build());
         follower.installSnapshot(InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(MESSAGE.getServerRequest())
                 .setSnapshotChunk(SnapshotChunkProto.newBuilder().setDone(true))
                 .build());
         assertSame(confirmed, follower.appendEntriesAsync(MESSAGE).get());

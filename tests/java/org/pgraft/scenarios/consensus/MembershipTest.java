@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.LeaseInterval;
@@ -278,6 +279,46 @@ final class MembershipTest extends ClusterTest {
         String message = node.text("SELECT message FROM pgraft_node_status()");
         assertTrue(message.startsWith("not a member of a cluster") && message.endsWith("; " + why), message);
         Await.value("the log reports it", node::log, log -> log.contains("pgraft: " + why));
+    }
+
+    @Test
+    @Tag("ci")
+    void when_a_former_leader_returns_with_an_uncommitted_entry_then_it_does_not_undo_a_later_change()
+            throws Exception {
+        TestCluster cluster = cluster(4, Map.of());
+        TestNode former = cluster.leader();
+        List<TestNode> others = cluster.others(former);
+        others.get(0).kill();
+        long[] workers = {others.get(1).worker(), others.get(2).worker()};
+        try (Session session = former.connect()) {
+            session.run("SET pgraft.command_timeout = '2s'");
+            others.get(1).signal(workers[0], "STOP");
+            others.get(2).signal(workers[1], "STOP");
+            assertEquals(
+                    "08007",
+                    session.failure("SELECT pgraft_kv_put('uncommitted', '1')").getSQLState());
+        }
+        former.kill();
+        others.forEach(node -> node.signalAll("KILL"));
+        for (TestNode node : others) {
+            node.startServer();
+        }
+        TestNode next = TestCluster.leaderAmong(others);
+        TestNode removed = cluster.others(former, next).get(0);
+        assertTrue(next.truth("SELECT pgraft_remove_node(?)", removed.number()));
+        removed.stop("fast");
+        next.put("later", "1");
+
+        former.start();
+        TestCluster.awaitLocal(former, "later", "1");
+        assertTrue(next.truth("SELECT pgraft_transfer_leadership(?)", former.number()));
+        former.put("leads", "again");
+        TestCluster.awaitLocal(next, "leads", "again");
+
+        List<Integer> members =
+                cluster.others(removed).stream().map(TestNode::number).toList();
+        assertMembersOf(next, members);
+        assertMembersOf(former, members);
     }
 
     private static void add(TestNode on, TestNode added) throws Exception {
