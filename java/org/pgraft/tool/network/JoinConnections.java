@@ -62,11 +62,19 @@ public record JoinConnections(Query primary, Endpoint login, String contact, boo
             for (int port : ports) {
                 listener.open(host, port);
             }
-            require(member -> logIn(member).ifPresent(session -> {
-                try (session) {
-                    ports.forEach(port -> connectBack(session, member.text("name"), host, port));
+            require(member -> {
+                final Optional<Session> asked = logIn(member);
+                if (asked.isEmpty()) {
+                    return;
                 }
-            }));
+                try (Session session = asked.get()) {
+                    for (int port : ports) {
+                        // The worker of a removed member listens only for a moment after each of its starts.
+                        listener.open(host, port);
+                        connectBack(session, member.text("name"), host, port);
+                    }
+                }
+            });
         }
     }
 

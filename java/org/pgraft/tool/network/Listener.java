@@ -15,7 +15,7 @@ import org.pgraft.tool.machine.Ports;
 final class Listener implements AutoCloseable {
     private final List<ServerSocket> sockets = new ArrayList<>();
 
-    /** Does nothing if a server listens there already. */
+    /** Does nothing if this listener or a server listens there already. */
     void open(String host, int port) throws IOException {
         final ServerSocket socket = new ServerSocket();
         sockets.add(socket);

@@ -92,6 +92,31 @@ final class MemberConnectionsTest extends MachinesFixture {
         assertFailoverWorks();
     }
 
+    /** The worker of a removed member listens for a moment after each of its starts. A script stands in for it. */
+    @Test
+    void when_the_worker_of_a_removed_member_closes_its_port_during_the_test_then_it_can_join() throws Exception {
+        String token = init();
+        joined(token);
+        TestNode n3 = joined(token, "--witness");
+        n3.stop("fast");
+        pgraft(n1, "remove", "n3");
+        String listenUntilNoticed = """
+                my $port = IO::Socket::INET->new(LocalAddr => $ARGV[0], Listen => 1, ReuseAddr => 1) or die $!;
+                exit if fork;
+                close STDOUT;
+                close STDERR;
+                alarm 120;
+                1 until $port->accept->peerhost eq $port->sockhost;
+                """;
+        String peerPort = n3.host().address() + ":" + n3.host().raftPort();
+        n3.host()
+                .run("perl", "-MIO::Socket::INET", "-e", listenUntilNoticed, peerPort)
+                .orFail("perl");
+
+        pgraft(n3, join(n3, n1, token, "--witness"));
+        assertEquals(3, n1.number("SELECT count(*) FROM pgraft_get_nodes()"));
+    }
+
     @Test
     void when_all_machines_have_the_same_default_address_then_the_hints_lead_to_the_other_network() throws Exception {
         TestNode n2 = machines.add();
