@@ -95,9 +95,8 @@ final class DurableResponses implements InvocationHandler {
     }
 
     private InstallSnapshotReplyProto install(InstallSnapshotRequestProto part) throws IOException {
-        final long term = currentTerm(groupOf(part.getServerRequest()));
-        final InstallSnapshotReplyProto response =
-                server.installSnapshot(LatestConfiguration.withoutOutdated(part, term));
+        final RaftServer.Division member = server.getDivision(groupOf(part.getServerRequest()));
+        final InstallSnapshotReplyProto response = server.installSnapshot(LatestConfiguration.prepare(member, part));
         if (response.getResult() == InstallSnapshotResult.SUCCESS
                 && part.getSnapshotChunk().getDone()) {
             // Ratis has forgotten what it had to do on disk, and continues after the snapshot.
@@ -111,7 +110,10 @@ final class DurableResponses implements InvocationHandler {
         if (replacesEntries(message)) {
             replaced.updateAndGet(earlier -> CompletableFuture.allOf(earlier, appended));
         }
-        return appendToLog(message)
+        final RaftGroupId group = groupOf(message.getServerRequest());
+        final boolean atRisk = message.getEntriesCount() > 0
+                && LatestConfiguration.isAtRisk(server.getDivision(group).getRaftLog(), message);
+        final CompletableFuture<AppendEntriesReplyProto> answer = server.appendEntriesAsync(message)
                 .whenComplete((response, failure) -> {
                     if (failure == null) {
                         appended.complete(null);
@@ -121,7 +123,7 @@ final class DurableResponses implements InvocationHandler {
                     if (response.getResult() != AppendResult.SUCCESS || response.getMatchIndex() < 0) {
                         return CompletableFuture.completedFuture(response);
                     }
-                    final long term = currentTerm(groupOf(message.getServerRequest()));
+                    final long term = currentTerm(group);
                     if (term != message.getLeaderTerm()) {
                         return CompletableFuture.completedFuture(response.toBuilder()
                                 .setResult(AppendResult.NOT_LEADER)
@@ -130,24 +132,13 @@ final class DurableResponses implements InvocationHandler {
                                 .build());
                     }
                     final CompletableFuture<AppendEntriesReplyProto> durable = new CompletableFuture<>();
-                    completeWhenDurable(durable, response, groupOf(message.getServerRequest()), System.nanoTime());
+                    completeWhenDurable(durable, response, group, System.nanoTime());
                     return durable;
                 });
-    }
-
-    /** When this method returns, the entries are in the log, unless Ratis has rejected them. */
-    private CompletableFuture<AppendEntriesReplyProto> appendToLog(AppendEntriesRequestProto message)
-            throws IOException {
-        if (message.getEntriesCount() == 0) {
-            return server.appendEntriesAsync(message);
-        }
-        final RaftServer.Division member = server.getDivision(groupOf(message.getServerRequest()));
-        final boolean atRisk = LatestConfiguration.isAtRisk(member.getRaftLog(), message);
-        final CompletableFuture<AppendEntriesReplyProto> response = server.appendEntriesAsync(message);
         if (atRisk) {
-            LatestConfiguration.restore(member, message);
+            LatestConfiguration.restore(server.getDivision(group), message);
         }
-        return response;
+        return answer;
     }
 
     /**

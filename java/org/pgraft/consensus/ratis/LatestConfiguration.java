@@ -6,6 +6,7 @@ import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.raftlog.RaftLog;
+import org.pgraft.consensus.ratis.storage.ConfigurationFile;
 
 /**
  * Lets a follower use the latest configuration in its log (Raft paper, section 6). With an earlier one, it would count
@@ -17,7 +18,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  *   <li>Entries replace others. Ratis takes the configurations of the message, and then removes all from the first
  *       replaced entry on.
  *   <li>Entries are sent again. Ratis removes the configurations after them, although their entries remain.
- *   <li>A former leader sends a part of a snapshot. Ratis rejects it, but takes its configuration.
+ *   <li>A snapshot arrives late, or from a former leader. Ratis rejects it, but takes its configuration.
  * </ul>
  *
  * Remove this class when {@code FollowerConfigurationTest} passes without it.
@@ -48,10 +49,24 @@ final class LatestConfiguration {
         }
     }
 
-    /** Returns the part of a snapshot, without the configuration if its sender is no longer the leader. */
-    static InstallSnapshotRequestProto withoutOutdated(InstallSnapshotRequestProto part, long currentTerm) {
-        return part.getLeaderTerm() < currentTerm
-                ? part.toBuilder().clearLastRaftConfigurationLogEntryProto().build()
-                : part;
+    /**
+     * Returns a part of a snapshot as Ratis must get it. If Ratis will not install the snapshot, the part has no
+     * configuration. Otherwise, that becomes durable first, because the node cannot start with a snapshot that has
+     * none.
+     */
+    static InstallSnapshotRequestProto prepare(RaftServer.Division member, InstallSnapshotRequestProto part)
+            throws IOException {
+        if (!part.hasLastRaftConfigurationLogEntryProto()) {
+            return part;
+        }
+        if (part.getLeaderTerm() < member.getInfo().getCurrentTerm()
+                || part.getSnapshotChunk().getTermIndex().getIndex()
+                        <= member.getRaftLog().getLastCommittedIndex()) {
+            return part.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+        }
+        ConfigurationFile.makeDurable(
+                member.getRaftStorage().getStorageDir().getCurrentDir().toPath(),
+                part.getLastRaftConfigurationLogEntryProto());
+        return part;
     }
 }

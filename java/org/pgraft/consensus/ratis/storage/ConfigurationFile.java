@@ -31,13 +31,14 @@ public final class ConfigurationFile {
     private ConfigurationFile() {}
 
     /**
-     * Makes the configuration durable that Ratis has just written. If Ratis has failed, writes it again.
+     * Makes a configuration durable, and writes it first unless Ratis has done so. Synchronized, because a snapshot can
+     * arrive while entries are applied.
      *
      * @param directory the directory that contains the file
      * @param entry the log entry of the configuration
      * @throws IOException if the configuration may not be durable; no snapshot may be taken then
      */
-    public static void makeDurable(Path directory, LogEntryProto entry) throws IOException {
+    public static synchronized void makeDurable(Path directory, LogEntryProto entry) throws IOException {
         final Path file = in(directory);
         if (!contains(file, entry)) {
             DurableFile.replace(file, entry.toByteArray(), DirectorySync.FSYNC);
@@ -60,14 +61,22 @@ public final class ConfigurationFile {
 
     /** The addresses (host:port) of the members by node id; empty if there is no file. */
     public static Map<Integer, String> members(Path directory) throws IOException {
-        final Path file = in(directory);
-        if (!Files.exists(file)) {
+        if (!Files.exists(in(directory))) {
             return Map.of();
         }
-        require(directory, true);
-        return LogEntryProto.parseFrom(Files.readAllBytes(file)).getConfigurationEntry().getPeersList().stream()
+        return read(directory).getConfigurationEntry().getPeersList().stream()
                 .collect(Collectors.toUnmodifiableMap(
                         peer -> Integer.parseInt(peer.getId().toStringUtf8()), RaftPeerProto::getAddress));
+    }
+
+    /**
+     * The entry of the last configuration that was applied.
+     *
+     * @throws CorruptFileException if the file is corrupted or missing
+     */
+    public static LogEntryProto read(Path directory) throws IOException {
+        require(directory, true);
+        return LogEntryProto.parseFrom(Files.readAllBytes(in(directory)));
     }
 
     /** Path of the file. */

@@ -7,6 +7,7 @@ import java.util.concurrent.TimeUnit;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotReplyProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotRequestProto;
 import org.apache.ratis.proto.RaftProtos.InstallSnapshotResult;
+import org.apache.ratis.proto.RaftProtos.LogEntryProto;
 import org.apache.ratis.protocol.RaftPeer;
 import org.apache.ratis.server.RaftServerRpc;
 import org.apache.ratis.server.leader.FollowerInfo;
@@ -14,6 +15,7 @@ import org.apache.ratis.server.leader.LogAppender;
 import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 import org.pgraft.consensus.peer.PeerClients;
+import org.pgraft.consensus.ratis.storage.ConfigurationFile;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,13 +46,18 @@ final class SnapshotSender {
             calls.addRaftPeers(RaftPeer.newBuilder(follower.getPeer())
                     .setAddress(RaftCalls.addressOf(appender))
                     .build());
+            final LogEntryProto applied = ConfigurationFile.read(appender.getServer()
+                    .getRaftStorage()
+                    .getStorageDir()
+                    .getCurrentDir()
+                    .toPath());
             for (InstallSnapshotRequestProto part :
                     appender.newInstallSnapshotRequests(UUID.randomUUID().toString(), snapshot)) {
                 if (!appender.isRunning()) {
                     return;
                 }
                 follower.updateLastRpcSendTime(false);
-                final InstallSnapshotReplyProto response = calls.installSnapshot(part);
+                final InstallSnapshotReplyProto response = calls.installSnapshot(withConfiguration(part, applied));
                 follower.updateLastRpcResponseTime();
                 check(appender, response);
             }
@@ -60,6 +67,29 @@ final class SnapshotSender {
             LOG.info("could not send a snapshot to {}", follower.getPeer(), e);
             TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
         }
+    }
+
+    /**
+     * Lets only the last part have a configuration. That one is committed, and its index is within the snapshot.
+     *
+     * <p>Works around Ratis 3.3.0, which sends the latest configuration of the leader with each part. If that is later
+     * than the snapshot, the follower drops it with the next entries, and returns to one from before the snapshot. If
+     * it is not committed, another one can get its index, and the follower then fails at each start. Found by reading
+     * the source. Remove this method when Ratis sends the configuration of the snapshot.
+     *
+     * @param applied the last configuration that the leader has applied
+     */
+    static InstallSnapshotRequestProto withConfiguration(InstallSnapshotRequestProto part, LogEntryProto applied) {
+        if (!part.getSnapshotChunk().getDone()) {
+            return part.toBuilder().clearLastRaftConfigurationLogEntryProto().build();
+        }
+        final long index = Math.min(
+                applied.getIndex(), part.getSnapshotChunk().getTermIndex().getIndex());
+        // As in Ratis, term 0 marks a configuration from a snapshot.
+        return part.toBuilder()
+                .setLastRaftConfigurationLogEntryProto(
+                        applied.toBuilder().clearTerm().setIndex(index))
+                .build();
     }
 
     private static void check(LogAppender appender, InstallSnapshotReplyProto response) throws IOException {

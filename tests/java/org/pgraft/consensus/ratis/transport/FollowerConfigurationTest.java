@@ -1,6 +1,8 @@
 package org.pgraft.consensus.ratis.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.io.IOException;
 import java.nio.file.Path;
@@ -27,6 +29,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.pgraft.consensus.peer.TestPort;
 import org.pgraft.consensus.ratis.RatisPeers;
+import org.pgraft.consensus.ratis.storage.ConfigurationFile;
 import org.pgraft.harness.Ports;
 import org.pgraft.node.tls.TestAuthority;
 
@@ -93,16 +96,62 @@ final class FollowerConfigurationTest {
     void when_a_former_leader_sends_a_snapshot_then_its_configuration_is_ignored() throws Exception {
         append(2, FIRST, configuration(2, 1, 4));
 
-        InstallSnapshotRequestProto part = InstallSnapshotRequestProto.newBuilder()
-                .setServerRequest(header())
-                .setLeaderTerm(1)
-                .setSnapshotChunk(SnapshotChunkProto.getDefaultInstance())
-                .setLastRaftConfigurationLogEntryProto(FIRST)
-                .build();
-        assertEquals(
-                InstallSnapshotResult.NOT_LEADER,
-                follower.transport().receiver().installSnapshot(part).getResult());
+        assertEquals(InstallSnapshotResult.NOT_LEADER, install(lastPart(1, 5, FIRST)));
         assertEquals(4, members());
+    }
+
+    @Test
+    void when_a_snapshot_arrives_after_later_entries_then_its_configuration_is_ignored() throws Exception {
+        append(1, FIRST, configuration(1, 1, 4));
+        follower.division().getRaftLog().updateCommitIndex(1, 1, false);
+
+        assertEquals(InstallSnapshotResult.ALREADY_INSTALLED, install(lastPart(1, 0, FIRST)));
+        assertEquals(4, members());
+    }
+
+    @Test
+    void when_the_last_part_of_a_snapshot_arrives_then_its_configuration_is_written_before_it_is_installed()
+            throws Exception {
+        InstallSnapshotRequestProto.Builder unexpected = lastPart(1, 5, configuration(0, 5, 4)).toBuilder();
+        unexpected.getSnapshotChunkBuilder().setRequestIndex(1);
+
+        assertThrows(IOException.class, () -> install(unexpected.build()));
+        Path log = follower.division()
+                .getRaftStorage()
+                .getStorageDir()
+                .getCurrentDir()
+                .toPath();
+        assertEquals(4, ConfigurationFile.members(log).size());
+    }
+
+    @Test
+    void when_a_leader_sends_a_snapshot_then_only_the_last_part_has_a_configuration_and_later_entries_keep_it() {
+        InstallSnapshotRequestProto last = lastPart(1, 5, configuration(1, 9, 5));
+        InstallSnapshotRequestProto.Builder earlier = last.toBuilder();
+        earlier.getSnapshotChunkBuilder().setDone(false);
+
+        assertFalse(SnapshotSender.withConfiguration(earlier.build(), FIRST).hasLastRaftConfigurationLogEntryProto());
+        assertEquals(
+                configuration(0, 3, 4),
+                SnapshotSender.withConfiguration(last, configuration(1, 3, 4)).getLastRaftConfigurationLogEntryProto());
+        assertEquals(
+                configuration(0, 5, 4),
+                SnapshotSender.withConfiguration(last, configuration(1, 7, 4)).getLastRaftConfigurationLogEntryProto());
+    }
+
+    private static InstallSnapshotRequestProto lastPart(long term, long index, LogEntryProto configuration) {
+        return InstallSnapshotRequestProto.newBuilder()
+                .setServerRequest(header())
+                .setLeaderTerm(term)
+                .setSnapshotChunk(SnapshotChunkProto.newBuilder()
+                        .setTermIndex(TermIndexProto.newBuilder().setTerm(term).setIndex(index))
+                        .setDone(true))
+                .setLastRaftConfigurationLogEntryProto(configuration)
+                .build();
+    }
+
+    private InstallSnapshotResult install(InstallSnapshotRequestProto part) throws IOException {
+        return follower.transport().receiver().installSnapshot(part).getResult();
     }
 
     /** @param previous null at the beginning of the log */
