@@ -4,7 +4,7 @@
 # of PostgreSQL has its own directory in target/.
 
 SHELL := /bin/bash
-MVN ?= mvn
+MVN ?= scripts/maven
 comma := ,
 
 ifndef PG_CONFIG
@@ -104,8 +104,7 @@ require-server:
 
 require-jdk:
 	@[ -n "$(JAVA_HOME)" ] || { \
-		echo "make: JDK 17 or later not found; install openjdk-17-jdk-headless or set JAVA_HOME" >&2; exit 1; }
-	@command -v $(MVN) >/dev/null || { echo "make: $(MVN) not found; install maven" >&2; exit 1; }
+		echo "make: JDK 25 or later not found; install openjdk-25-jdk-headless or set JAVA_HOME" >&2; exit 1; }
 
 # The programs of PostgreSQL are often not in the PATH, so prefix gets links to the program pgraft, if it is writable.
 prefix ?= /usr/local
@@ -223,7 +222,7 @@ check-release: ## run all tests, and build the files of a release; many hours (P
 headers: all ## compile the C code for each version of PostgreSQL whose headers are available
 	@tests/matrix/compile
 
-matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=21)
+matrix: ## build and test with all versions of PostgreSQL and Java, in containers (PG="17 18", JDK=25)
 	@PG="$(PG)" JDK="$(JDK)" tests/matrix/run
 
 arm64: ## build for arm64, and run the SQL tests and a failover under QEMU

@@ -31,45 +31,45 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <project.build.outputTimestamp>2025-01-01T00:00:00Z</project.build.outputTimestamp>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
 
     <!-- what the engine runs on -->
-    <ratis.version>3.3.0</ratis.version>
-    <lmdbjava.version>0.9.3</lmdbjava.version>
+    <ratis.version>3.3.1</ratis.version>
+    <lmdbjava.version>0.10.0</lmdbjava.version>
     <jna.version>5.19.1</jna.version>
     <simpleclient.version>0.16.0</simpleclient.version>
-    <slf4j.version>2.0.17</slf4j.version>
+    <slf4j.version>2.0.20</slf4j.version>
 
     <!-- what the program pgraft runs on, in addition to JNA -->
     <picocli.version>4.7.7</picocli.version>
-    <gson.version>2.13.2</gson.version>
+    <gson.version>2.15.0</gson.version>
     <ascii-table.version>1.13.0</ascii-table.version>
     <bouncycastle.version>1.87</bouncycastle.version>
 
     <!-- what the tests run on -->
-    <junit.version>5.11.4</junit.version>
+    <junit.version>5.14.5</junit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
-    <postgresql.version>42.7.7</postgresql.version>
+    <postgresql.version>42.7.15</postgresql.version>
     <archunit.version>1.5.1</archunit.version>
 
-    <!-- what the build runs on; all work with Maven 3.8 -->
+    <!-- what the build runs on -->
     <nar.plugin.version>3.10.1</nar.plugin.version>
     <clean.plugin.version>3.5.0</clean.plugin.version>
-    <compiler.plugin.version>3.14.1</compiler.plugin.version>
-    <dependency.plugin.version>3.9.0</dependency.plugin.version>
-    <exec.plugin.version>3.6.4</exec.plugin.version>
-    <jar.plugin.version>3.5.0</jar.plugin.version>
-    <resources.plugin.version>3.4.0</resources.plugin.version>
-    <cyclonedx.plugin.version>2.9.1</cyclonedx.plugin.version>
-    <surefire.plugin.version>3.5.4</surefire.plugin.version>
-    <spotless.plugin.version>3.10.3</spotless.plugin.version>
-    <formatter.version>2.101.0</formatter.version>
+    <compiler.plugin.version>3.16.0</compiler.plugin.version>
+    <dependency.plugin.version>3.11.0</dependency.plugin.version>
+    <enforcer.plugin.version>3.8.0</enforcer.plugin.version>
+    <exec.plugin.version>3.8.1</exec.plugin.version>
+    <jar.plugin.version>3.5.1</jar.plugin.version>
+    <resources.plugin.version>3.5.0</resources.plugin.version>
+    <cyclonedx.plugin.version>2.9.3</cyclonedx.plugin.version>
+    <surefire.plugin.version>3.7.0</surefire.plugin.version>
+    <spotless.plugin.version>3.12.0</spotless.plugin.version>
+    <formatter.version>2.103.0</formatter.version>
     <!-- must be the version of protobuf in Ratis: shaded.protobuf.version in its pom.xml -->
     <protoc.version>3.25.9</protoc.version>
     <protoc.platform>linux-x86_64</protoc.platform>
     <jacoco.version>0.8.16</jacoco.version>
-    <!-- the last version for Java 17 -->
-    <errorprone.version>2.42.0</errorprone.version>
+    <errorprone.version>2.54.0</errorprone.version>
 
     <!-- set by the Makefile -->
     <revision>0</revision>
@@ -82,8 +82,6 @@
     <test.groups/>
     <test.order>alphabetical</test.order>
     <test.excludedGroups>cluster,guard,chaos,soak,mutations,bench,kubernetes</test.excludedGroups>
-    <!-- With one, Java before 25 starts a thread for each asynchronous call. Many calls of the tests wait. -->
-    <test.parallelism>1</test.parallelism>
     <!-- further options for the JVM of the tests -->
     <test.options/>
     <test.agent/>
@@ -247,6 +245,28 @@
     <plugins>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${enforcer.plugin.version}</version>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireJavaVersion>
+                  <version>${maven.compiler.release}</version>
+                </requireJavaVersion>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-clean-plugin</artifactId>
         <version>${clean.plugin.version}</version>
       </plugin>
@@ -342,10 +362,11 @@
               junit.jupiter.execution.parallel.config.fixed.parallelism = 8
             </configurationParameters>
           </properties>
-          <!-- the flags the worker gives its JVM for lmdbjava, and the number of threads for asynchronous calls -->
+          <!-- the flags the worker gives its JVM for lmdbjava, and threads for asynchronous calls, which often wait -->
           <argLine>
             --add-opens=java.base/java.nio=ALL-UNNAMED --add-opens=java.base/sun.nio.ch=ALL-UNNAMED
-            -Djava.util.concurrent.ForkJoinPool.common.parallelism=${test.parallelism} ${test.options} ${test.agent}
+            --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow
+            -Djava.util.concurrent.ForkJoinPool.common.parallelism=100 ${test.options} ${test.agent}
           </argLine>
           <!-- the engine's own SLF4J provider writes to a PostgreSQL log that is not there in a test -->
           <systemPropertyVariables>
@@ -600,16 +621,6 @@
       </activation>
       <properties>
         <protoc.platform>linux-s390_64</protoc.platform>
-      </properties>
-    </profile>
-    <profile>
-      <!-- Java 25 always runs asynchronous calls in a pool. -->
-      <id>pool</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <properties>
-        <test.parallelism>100</test.parallelism>
       </properties>
     </profile>
     <profile>

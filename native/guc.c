@@ -275,7 +275,7 @@ define_metrics(void)
 static void
 define_jvm(void)
 {
-	define_text("pgraft.libjvm", "Path of libjvm.so, Java 17 or later.", NULL, &pgraft_libjvm, PGRAFT_LIBJVM,
+	define_text("pgraft.libjvm", "Path of libjvm.so, Java 25 or later.", NULL, &pgraft_libjvm, PGRAFT_LIBJVM,
 				PGC_POSTMASTER, GUC_SUPERUSER_ONLY, NULL);
 	define_text("pgraft.jvm_options", "Additional options of the Java virtual machine, separated by spaces.", NULL,
 				&pgraft_jvm_options, "", PGC_POSTMASTER, GUC_SUPERUSER_ONLY, NULL);

@@ -48,13 +48,14 @@ uninstall-engine:
 	rm -rf '$(DESTDIR)$(bindir)/pgraft' '$(DESTDIR)$(pkglibdir)/pgraft/tool'
 	rm -f '$(DESTDIR)$(pkglibdir)/pgraft.so' '$(DESTDIR)$(pkglibdir)'/pgraft/*.jar \
 		$(addprefix '$(DESTDIR)$(pkglibdir)'/pgraft/,pgraft.jsa pgraft.jsa.new pgraft.classlist class_archive \
-			trial_start)
+			trial_start jre)
 	[ ! -d '$(DESTDIR)$(pkglibdir)/pgraft' ] || rmdir --ignore-fail-on-non-empty '$(DESTDIR)$(pkglibdir)/pgraft'
 
 # The archive is valid only for the path in which it was created. With DESTDIR, create it after moving the files.
+# The program pgraft uses the link, because the java on the PATH of a user can be too old.
 class-archive: install-engine
-	$(if $(DESTDIR),,JAVA_HOME='$(or $(JAVA_HOME),$(shell scripts/find_java_home))' \
-		'$(pkglibdir)/pgraft/class_archive' || \
+	$(if $(DESTDIR),,ln -sfn '$(or $(JAVA_HOME),$(shell scripts/find_java_home))' '$(ENGINE)/jre')
+	$(if $(DESTDIR),,JAVA_HOME='$(ENGINE)/jre' '$(ENGINE)/class_archive' || \
 		echo 'pgraft: could not create the class archive; workers start without it')
 
 regress-directory:

@@ -26,6 +26,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "storage/fd.h"
+
 #include "failover/restart/programs.h"
 #include "guc.h"
 #include "shmem/log_ring.h"
@@ -281,6 +283,33 @@ find_worker(void)
 	return NULL;
 }
 
+/* Returns the major version of the JDK that contains pgraft.libjvm, or 0 if unknown. */
+static int
+java_release(void)
+{
+	char path[PATH_MAX];
+	char line[256];
+	FILE *file;
+	int release = 0;
+
+	/* <home>/lib/server/libjvm.so and <home>/release */
+	if (realpath(pgraft_libjvm, path) == NULL)
+		return 0;
+	for (int i = 0; i < 3; i++)
+		get_parent_directory(path);
+	strlcat(path, "/release", sizeof(path));
+	file = AllocateFile(path, "r");
+	if (file == NULL)
+		return 0;
+	while (release == 0 && fgets(line, sizeof(line), file) != NULL)
+	{
+		if (sscanf(line, "JAVA_VERSION=\"%d", &release) != 1)
+			release = 0;
+	}
+	FreeFile(file);
+	return release;
+}
+
 /*
  * Loads libjvm and creates the JVM, with or without the class archive. Returns
  * NULL, or the reason why it failed.
@@ -289,6 +318,7 @@ const char *
 pgraft_jvm_create(bool archive)
 {
 	bool copies = pgraft_programs_jars_replaced();
+	int release = java_release();
 	void *library;
 	CreateJavaVM create_vm;
 	const char *reason;
@@ -299,15 +329,19 @@ pgraft_jvm_create(bool archive)
 					  errdetail("The server uses the previous version until it restarts.")));
 	pgraft_jvm_environment_prepare();
 	pgraft_programs_note_java();
+	/* An older JVM would only report an unknown option. */
+	if (release > 0 && release < 25)
+		return psprintf("\"%s\" belongs to Java %d; set pgraft.libjvm to the libjvm.so of Java 25 or later",
+						pgraft_libjvm, release);
 	library = dlopen(pgraft_libjvm, RTLD_NOW | RTLD_GLOBAL);
 	if (library == NULL)
 		return psprintf(
-			"could not load the Java virtual machine: %s; set pgraft.libjvm to the libjvm.so of Java 17 or later",
+			"could not load the Java virtual machine: %s; set pgraft.libjvm to the libjvm.so of Java 25 or later",
 			dlerror());
 	create_vm = (CreateJavaVM) dlsym(library, "JNI_CreateJavaVM");
 	if (create_vm == NULL)
 		return psprintf("\"%s\" is not the library of a Java virtual machine; set pgraft.libjvm to the libjvm.so of "
-						"Java 17 or later",
+						"Java 25 or later",
 						pgraft_libjvm);
 	reason = create(create_vm, pgraft_jvm_option_texts(archive, copies));
 	if (reason != NULL)

@@ -16,7 +16,6 @@
 #include <lmdb.h>
 
 #include "common/string.h"
-#include "storage/fd.h"
 
 #include "failover/restart/programs.h"
 #include "guc.h"
@@ -35,33 +34,6 @@ lmdb_library(void)
 	if (dladdr((void *) mdb_env_create, &info) == 0)
 		ereport(FATAL, (errcode(ERRCODE_SYSTEM_ERROR), errmsg("could not determine the path of liblmdb")));
 	return info.dli_fname;
-}
-
-/* Returns the major version of the JDK that contains pgraft.libjvm, or 0 if unknown. */
-static int
-java_release(void)
-{
-	char path[PATH_MAX];
-	char line[256];
-	FILE *file;
-	int release = 0;
-
-	/* <home>/lib/server/libjvm.so and <home>/release */
-	if (realpath(pgraft_libjvm, path) == NULL)
-		return 0;
-	for (int i = 0; i < 3; i++)
-		get_parent_directory(path);
-	strlcat(path, "/release", sizeof(path));
-	file = AllocateFile(path, "r");
-	if (file == NULL)
-		return 0;
-	while (release == 0 && fgets(line, sizeof(line), file) != NULL)
-	{
-		if (sscanf(line, "JAVA_VERSION=\"%d", &release) != 1)
-			release = 0;
-	}
-	FreeFile(file);
-	return release;
 }
 
 static List *
@@ -121,10 +93,10 @@ static const char *const defaults[] = {
 	"-Dorg.apache.ratis.thirdparty.io.netty.leakDetection.level=disabled",
 
 	/*
-	 * By default, the JVM looks several times per second for locks and code that it
+	 * By default, the JVM looks at least once per second for locks and tables that it
 	 * can clean up.  The engine produces little of both.
 	 */
-	"-XX:AsyncDeflationInterval=5000", "-XX:GuaranteedSafepointInterval=5000", "-Xshare:auto"};
+	"-XX:AsyncDeflationInterval=5000", "-XX:ServiceThreadCleanupInterval=5000", "-Xshare:auto"};
 
 /*
  * Patterns for methods that are usually short.  Their own compiled code is no longer used when their callers have
@@ -156,7 +128,7 @@ static const char *const fixed[] = {
 	/* PostgreSQL would treat both exits as a crash of a session. */
 	"-XX:-ExitOnOutOfMemoryError", "-XX:-CrashOnOutOfMemoryError", "-XX:-MaxFDLimit", "-XX:+DisplayVMOutputToStderr",
 	"--add-opens=java.base/java.nio=ALL-UNNAMED", "--add-opens=java.base/sun.nio.ch=ALL-UNNAMED",
-	"-Dfile.encoding=UTF-8", "-Djava.awt.headless=true",
+	"--enable-native-access=ALL-UNNAMED", "--sun-misc-unsafe-memory-access=allow", "-Djava.awt.headless=true",
 	/* The host of a member can get another address. */
 	"-Dsun.net.inetaddr.ttl=5",
 	/* By default, the JVM starts programs through jspawnhelper, which fails after an update of Java. */
@@ -242,11 +214,6 @@ pgraft_jvm_option_texts(bool archive, bool copies)
 		options = add_archive(options, engine);
 	options = list_concat(options, own);
 	options = add_all(options, fixed, lengthof(fixed));
-	if (java_release() >= 24)
-	{
-		options = lappend(options, "--enable-native-access=ALL-UNNAMED");
-		options = lappend(options, "--sun-misc-unsafe-memory-access=allow");
-	}
 	options = lappend(options, psprintf("-XX:ErrorFile=%s/pgraft_hs_err_%%p.log", directory));
 	options = lappend(options, psprintf("-Djava.io.tmpdir=%s/tmp", directory));
 	options = lappend(options, psprintf("-Djna.tmpdir=%s/tmp", directory));

@@ -6,7 +6,6 @@
 %global engine %{server}/lib/pgraft
 %global pooler %{_datadir}/pgraft-pooler
 %global units %{_prefix}/lib/systemd/system
-%global any_java (java-21-headless or java-25-headless or java-17-headless)
 
 # On the target machine, prepare_jvm creates the link "jre".
 %global make_pgraft make PG_CONFIG=%{server}/bin/pg_config LIBJVM=%{engine}/jre/lib/server/libjvm.so
@@ -31,14 +30,15 @@ Summary:        Automatic failover inside PostgreSQL %{pgmajorversion}
 License:        MIT AND Apache-2.0 AND BSD-3-Clause
 Source0:        pgraft-%{version}.tar.gz
 
-BuildRequires:  (java-21-devel or java-25-devel or java-17-devel)
+BuildRequires:  java-25-devel
 BuildRequires:  diffutils gcc gcc-c++ make
+# It downloads Maven 3.10 if it is older.
 BuildRequires:  maven >= 1:3.8
 BuildRequires:  lmdb-devel
 # The headers of the server include those of Kerberos and OpenSSL.
 BuildRequires:  postgresql%{pgmajorversion}-devel krb5-devel openssl-devel
 
-Requires:       %{any_java}
+Requires:       java-25-headless
 # The library can need functions that older minor versions lack.
 Requires:       postgresql%{pgmajorversion}-server >= @MINOR@
 Requires:       bash coreutils grep sed util-linux
@@ -55,7 +55,7 @@ To enable it, run "pgraft init" on one server and "pgraft join" on the others.
 %package -n pgraft-pooler
 Summary:        One address for a pgraft cluster, with PgBouncer
 BuildArch:      noarch
-Requires:       %{any_java}
+Requires:       java-25-headless
 Requires:       libpq5 pgbouncer
 # That of PostgreSQL's repository. The older driver of the distribution needs further jars for passwords.
 Requires:       postgresql-jdbc >= 42.7.8

@@ -11,5 +11,7 @@ RUN apt-get update \
 
 COPY . /srv/applications
 WORKDIR /srv/applications
-RUN javac -proc:none -cp 'spring/lib/*' -d spring spring/Shop.java \
+RUN ln -s /srv/applications/node/node /usr/local/bin/node \
+ && node --version \
+ && javac -proc:none -cp 'spring/lib/*' -d spring spring/Shop.java \
  && javac -proc:none -cp 'debezium/lib/*' -d debezium debezium/Capture.java

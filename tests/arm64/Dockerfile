@@ -12,7 +12,7 @@ RUN dpkg --add-architecture arm64 \
             libselinux1 libsystemd0 libuuid1 libxml2 libzstd1) \
  && cd /tmp \
  && apt-get download $(printf '%s:arm64 ' postgresql-17 postgresql-client-17 postgresql-server-dev-17 \
-        openjdk-21-jre-headless) \
+        openjdk-25-jre-headless) \
  && for package in *.deb; do dpkg --extract $package /tmp/files || exit; done \
  && cp -a --remove-destination files/usr / \
  && rm -rf files *.deb /var/lib/apt/lists/*

@@ -10,7 +10,7 @@ RUN mkdir -p /etc/postgresql-common \
  && apt-get update \
  && apt-get install -y --no-install-recommends \
         postgresql-17 postgresql-server-dev-17 \
-        openjdk-21-jdk-headless maven make gcc g++ liblmdb-dev \
+        openjdk-25-jdk-headless maven make gcc g++ liblmdb-dev \
         iproute2 iptables procps openssl \
         pgbouncer libpostgresql-jdbc-java python3-psycopg nodejs \
  && rm -rf /var/lib/apt/lists/*

@@ -108,7 +108,7 @@ find_servers() {
 builder() {
 	local image=$1 command=$2 container copy repository=$HOME/.m2/repository
 	shift 2
-	mkdir -p "$repository"
+	"$REPO/scripts/maven" --download
 	container=$(docker create --network "${network:-host}" --volume "$repository:/root/.m2/repository" \
 		"${builder_options[@]}" "$image" sh -c "cd /src && $command")
 	copy=$(mktemp -d)

@@ -1,7 +1,7 @@
-# The image for tests/matrix/run: Debian 13 with one version of PostgreSQL and all JDKs.
+# The image for tests/matrix/run: Debian 13 with one version of PostgreSQL and a JDK.
 # Some versions come from other releases:
 #
-#   JDK 17, PostgreSQL 15   Debian 12
+#   PostgreSQL 15           Debian 12
 #   PostgreSQL 18           Debian testing
 #   PostgreSQL 19           Debian experimental
 #
@@ -13,15 +13,11 @@ ENV DEBIAN_FRONTEND=noninteractive LC_ALL=C.UTF-8
 RUN mkdir -p /etc/postgresql-common \
  && echo 'create_main_cluster = false' > /etc/postgresql-common/createcluster.conf \
  && apt-get update \
- && apt-get install -y --no-install-recommends maven make gcc g++ liblmdb-dev libssl-dev libkrb5-dev libpq5 \
+ && apt-get install -y --no-install-recommends \
+        openjdk-25-jdk-headless maven make gcc g++ liblmdb-dev libssl-dev libkrb5-dev libpq5 \
  && mirror=$(apt-get indextargets --format '$(SITE)' 'Created-By: Packages' | head -n 1) \
  && echo "deb $mirror bookworm main" > /etc/apt/sources.list.d/bookworm.list \
- && printf 'Package: *\nPin: release n=bookworm*\nPin-Priority: 60\n' > /etc/apt/preferences.d/matrix \
- && apt-get update \
- && for jdk in 17 21 25; do \
-        ! apt-cache show openjdk-$jdk-jdk-headless > /dev/null 2>&1 || \
-            apt-get install -y --no-install-recommends openjdk-$jdk-jdk-headless || exit 1; \
-    done
+ && printf 'Package: *\nPin: release n=bookworm*\nPin-Priority: 60\n' > /etc/apt/preferences.d/matrix
 
 ARG PG
 # Experimental depends on unstable. Without the pin, apt does not install the client library from experimental.

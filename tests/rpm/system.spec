@@ -9,7 +9,7 @@ Provides:       rtld(GNU_HASH) /bin/sh /usr/bin/env /usr/sbin/update-alternative
 Provides:       bash coreutils grep sed shadow-utils systemd util-linux
 Provides:       postgresql17-server postgresql17-devel postgresql18-server postgresql18-devel libpq5
 Provides:       pgbouncer postgresql-jdbc = 42.7.8
-Provides:       java-21-headless java-21-devel maven = 1:3.9
+Provides:       java-25-headless java-25-devel maven = 1:3.9
 Provides:       liblmdb.so.0()(64bit) lmdb-devel
 Provides:       diffutils gcc gcc-c++ krb5-devel make openssl-devel
 
@@ -17,4 +17,4 @@ Provides:       diffutils gcc gcc-c++ krb5-devel make openssl-devel
 The packages of pgraft need these.
 
 %files
-%ghost %attr(755, root, root) /usr/lib/jvm/jre-21
+%ghost %attr(755, root, root) /usr/lib/jvm/jre-25

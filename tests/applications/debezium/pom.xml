@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>org.pgraft</groupId>
   <artifactId>debezium-application</artifactId>
-  <version>3.7.1.Final</version>
+  <version>3.8.0.Final</version>
 
   <!-- Debezium names this repository, but Maven Central has all that it needs here. -->
   <repositories>

@@ -44,7 +44,7 @@ const commands = {
     await boss.work('items', { batchSize: 50 }, jobs => pool.query(
       'INSERT INTO boss_item (number) SELECT unnest($1::int[]) ON CONFLICT DO NOTHING',
       [jobs.map(job => job.data.number)]));
-    setInterval(() => boss.maintain().catch(console.error), 5000);
+    setInterval(() => boss.supervise().catch(console.error), 5000);
     await write(number => boss.send('items', { number }));
   },
 };

@@ -343,7 +343,7 @@ public final class Store implements AutoCloseable {
         }
         try {
             sync();
-            tables.env().copy(emptyDirectory.toFile(), CopyFlags.MDB_CP_COMPACT);
+            tables.env().copy(emptyDirectory, CopyFlags.MDB_CP_COMPACT);
         } catch (LmdbException e) {
             // The target may be full. The store itself has not failed.
             throw new StoreFailedException("could not copy the store in \"" + directory + "\": " + e.getMessage(), e);

@@ -7,7 +7,7 @@ import static org.lmdbjava.DbiFlags.MDB_DUPSORT;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import org.lmdbjava.Dbi;
-import org.lmdbjava.DbiFlags;
+import org.lmdbjava.DbiFlagSet;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.Meta;
@@ -58,8 +58,8 @@ public record Tables(
 
     /** @param isNew whether to create the tables */
     private static Tables open(Env<ByteBuffer> env, boolean isNew) {
-        final DbiFlags[] flags = isNew ? new DbiFlags[] {MDB_CREATE} : new DbiFlags[0];
-        final Dbi<ByteBuffer> meta = env.openDbi("meta", flags);
+        final DbiFlagSet flags = isNew ? MDB_CREATE : DbiFlagSet.empty();
+        final Dbi<ByteBuffer> meta = table(env, "meta", flags);
         if (!isNew) {
             // A later version can have other tables.
             try (Txn<ByteBuffer> txn = env.txnRead()) {
@@ -69,15 +69,18 @@ public record Tables(
         final Tables tables = new Tables(
                 env,
                 meta,
-                isNew
-                        ? env.openDbi("key", MDB_CREATE, MDB_DUPSORT, MDB_DUPFIXED)
-                        : env.openDbi("key", MDB_DUPSORT, MDB_DUPFIXED),
-                env.openDbi("rev", flags),
-                env.openDbi("dedupe", flags),
-                env.openDbi("member", flags),
-                env.openDbi("lease", flags),
-                env.openDbi("lease_key", flags),
-                env.openDbi("key_grant", flags));
+                table(
+                        env,
+                        "key",
+                        isNew
+                                ? DbiFlagSet.of(MDB_CREATE, MDB_DUPSORT, MDB_DUPFIXED)
+                                : DbiFlagSet.of(MDB_DUPSORT, MDB_DUPFIXED)),
+                table(env, "rev", flags),
+                table(env, "dedupe", flags),
+                table(env, "member", flags),
+                table(env, "lease", flags),
+                table(env, "lease_key", flags),
+                table(env, "key_grant", flags));
         if (isNew) {
             try (Txn<ByteBuffer> txn = env.txnWrite()) {
                 new Counters().create(txn, tables.meta());
@@ -85,6 +88,10 @@ public record Tables(
             }
         }
         return tables;
+    }
+
+    private static Dbi<ByteBuffer> table(Env<ByteBuffer> env, String name, DbiFlagSet flags) {
+        return env.dbiBuilder().name(name).nativeComparator().flags(flags).open();
     }
 
     /** Checks that the file contains all pages in use. A read beyond its end would crash the process. */
@@ -112,7 +119,7 @@ public record Tables(
     private static Env.Builder<ByteBuffer> builder() {
         // Two threads that begin with different classes of lmdbjava could wait for each other's initializers.
         loadLibrary();
-        return Env.create().setMaxDbs(TABLES_MAX);
+        return Env.builder().maxDbs(TABLES_MAX).filePermissions(FILE_MODE);
     }
 
     /** Opens an existing environment. */
@@ -124,14 +131,9 @@ public record Tables(
     public static Tables openCopy(Path file) {
         return of(
                 builder()
-                        .setMapSize(file.toFile().length())
-                        .open(
-                                file.toFile(),
-                                FILE_MODE,
-                                EnvFlags.MDB_NOSUBDIR,
-                                EnvFlags.MDB_RDONLY_ENV,
-                                EnvFlags.MDB_NOLOCK,
-                                EnvFlags.MDB_NOTLS),
+                        .mapSize(file.toFile().length())
+                        .flags(EnvFlags.MDB_NOSUBDIR, EnvFlags.MDB_RDONLY_ENV, EnvFlags.MDB_NOLOCK, EnvFlags.MDB_NOTLS)
+                        .open(file),
                 file,
                 false);
     }
@@ -144,9 +146,10 @@ public record Tables(
 
     private static Env<ByteBuffer> environment(Path directory, Store.Limits limits) {
         return builder()
-                .setMapSize(limits.mapBytes())
-                .setMaxReaders(limits.readersMax())
-                .open(directory.toFile(), FILE_MODE, EnvFlags.MDB_NOSYNC, EnvFlags.MDB_NOTLS);
+                .mapSize(limits.mapBytes())
+                .maxReaders(limits.readersMax())
+                .flags(EnvFlags.MDB_NOSYNC, EnvFlags.MDB_NOTLS)
+                .open(directory);
     }
 
     private static Tables of(Env<ByteBuffer> env, Path file, boolean isNew) {

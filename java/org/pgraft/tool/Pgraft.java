@@ -134,7 +134,7 @@ public final class Pgraft {
                 return ExitStatus.SUCCESS;
             }
             final List<CommandLine> path = parsed.asCommandLineList();
-            final CommandLine command = path.get(path.size() - 1);
+            final CommandLine command = path.getLast();
             if (path.stream().anyMatch(CommandLine::isUsageHelpRequested)
                     || !(command.getCommand() instanceof Action action)) {
                 HelpCommand.show(command, out);

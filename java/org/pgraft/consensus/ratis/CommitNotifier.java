@@ -18,7 +18,7 @@ import org.pgraft.node.runtime.EngineTasks;
  * to two times {@link #DELAY_NANOS}, even if they receive other entries meanwhile. So they apply many entries at once,
  * and do not apply one while the next one waits for their response. It also checks new members while they catch up.
  *
- * <p>Works around Ratis 3.3.0: a follower learns the commit index only with the next entry or heartbeat, and under load
+ * <p>Works around Ratis 3.3.1: a follower learns the commit index only with the next entry or heartbeat, and under load
  * the leader never checks whether a new member still responds. Observed as single writes that waited half an election
  * timeout, and in {@code AddNodeTest}, as an addition that never ended. Remove this class when Ratis sends the commit
  * index itself without appending an entry, and checks new members under load.

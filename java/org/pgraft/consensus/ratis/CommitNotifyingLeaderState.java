@@ -16,7 +16,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * Wraps the leader state of Ratis for one log appender. It passes each reply to {@link CommitNotifier}, and limits the
  * commit index in messages to followers.
  *
- * <p>Works around Ratis 3.3.0: without a previous entry, {@code ServerImplUtils.effectiveCommitIndex} is one too high,
+ * <p>Works around Ratis 3.3.1: without a previous entry, {@code ServerImplUtils.effectiveCommitIndex} is one too high,
  * so a heartbeat commits entry 0 of a follower unseen. Observed after a bootstrap with two elections in a row: a
  * follower kept entry 0 of the first leader and rejected all later entries. Remove the limit when that method returns
  * the index of the last entry in the message; {@code CommitNotifyingLeaderStateTest} covers it.
@@ -50,7 +50,7 @@ record CommitNotifyingLeaderState(
      * Limits the commit index to the last entry that the follower can verify with this message (Raft paper, figure 2:
      * commitIndex = min(leaderCommit, index of last new entry)).
      *
-     * <p>Ratis 3.3.0 checks the term before it reads the commit index. In between, another leader may have replaced
+     * <p>Ratis 3.3.1 checks the term before it reads the commit index. In between, another leader may have replaced
      * entries and committed its own ones. A follower that does not know that leader yet would commit the replaced
      * entries. So this method checks the term again.
      *
@@ -68,7 +68,7 @@ record CommitNotifyingLeaderState(
         if (entries.isEmpty()) {
             limit = previous == null ? RaftLog.INVALID_LOG_INDEX : previous.getIndex();
         } else {
-            limit = Math.min(entries.get(entries.size() - 1).getIndex(), dueIndex.getAsLong());
+            limit = Math.min(entries.getLast().getIndex(), dueIndex.getAsLong());
         }
         // The commit indexes of all members are most of a heartbeat, and only clients of Ratis use them.
         return request.toBuilder()

@@ -26,7 +26,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
  * Delays the responses of a follower until the entries that they confirm are on disk, and confirms no entries to a
  * leader that was replaced before they were in the log.
  *
- * <p>Works around Ratis 3.3.0, which confirms two kinds of entries before their fsync. The leader counts them for the
+ * <p>Works around Ratis 3.3.1, which confirms two kinds of entries before their fsync. The leader counts them for the
  * majority.
  *
  * <ul>

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts an election when a follower has received no message from its leader for one election timeout.
  *
- * <p>Works around Ratis 3.3.0: {@code FollowerState.runImpl} checks the time of the last message only once per election
+ * <p>Works around Ratis 3.3.1: {@code FollowerState.runImpl} checks the time of the last message only once per election
  * timeout. So an election starts one to two timeouts after the last message. Observed as failovers that took a second
  * longer than others. Remove this class when Ratis sleeps only for the rest of the timeout; {@code ElectionTimerTest}
  * covers it.

@@ -18,7 +18,7 @@ import org.apache.ratis.util.TimeDuration;
  * The leases, the heartbeats and the wait for a known leader ({@link ElectionTimer}) stay the same. No rule of Raft or
  * of the leases depends on when an election starts.
  *
- * <p>Works around Ratis 3.3.0, which reads its timeouts from an immutable object; this one replaces it. Remove this
+ * <p>Works around Ratis 3.3.1, which reads its timeouts from an immutable object; this one replaces it. Remove this
  * class when Ratis has a backoff for elections. {@code SlowDiskTest} covers it.
  *
  * <p>Thread-safe. Never blocks, because Ratis calls it while it holds the lock of the group.

@@ -12,7 +12,7 @@ import org.pgraft.consensus.ratis.storage.ConfigurationFile;
  * Lets a follower use the latest configuration in its log (Raft paper, section 6). With an earlier one, it would count
  * the wrong votes, and as the next leader it would undo a committed change of the members.
  *
- * <p>Works around Ratis 3.3.0, which forgets configurations that are in the log in three cases:
+ * <p>Works around Ratis 3.3.1, which forgets configurations that are in the log in three cases:
  *
  * <ul>
  *   <li>Entries replace others. Ratis takes the configurations of the message, and then removes all from the first

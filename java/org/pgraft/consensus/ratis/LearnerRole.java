@@ -11,7 +11,7 @@ import org.apache.ratis.server.leader.LogAppender;
  * Changes the role of this node between follower and learner, which Ratis calls listener. Both roles receive the log in
  * the same way, but a learner neither votes nor starts elections.
  *
- * <p>Works around Ratis 3.3.0: a node that is added as a listener remains a follower, and closes its group when the
+ * <p>Works around Ratis 3.3.1: a node that is added as a listener remains a follower, and closes its group when the
  * leader is silent. And a listener refuses to vote until its promotion is complete, although the next leader can need
  * its vote before. The leader also treats a new listener as catching up for ever, so that it starts no election after
  * its promotion. Found by reading the source; {@code LearnerTest} covers these. Remove this class when Ratis derives

@@ -11,7 +11,7 @@ import org.apache.ratis.server.raftlog.RaftLog;
 /**
  * Releases the memory of two buffers of the log, once.
  *
- * <p>Works around Ratis 3.3.0: its write buffer has room for the largest entry, and another buffer has the zeros for
+ * <p>Works around Ratis 3.3.1: its write buffer has room for the largest entry, and another buffer has the zeros for
  * new segments. Java writes to all of their 3 MB when it creates them, but small entries need only a few pages. Remove
  * this class when Ratis allocates them on demand.
  *

@@ -13,7 +13,7 @@ import org.apache.ratis.util.AwaitForSignal;
 /**
  * Prevents needless wake-ups of the threads that Ratis has for a member.
  *
- * <p>Works around Ratis 3.3.0 in two places. Remove each part when {@code IdleGuardTest} passes without it.
+ * <p>Works around Ratis 3.3.1 in two places. Remove each part when {@code IdleGuardTest} passes without it.
  *
  * <ul>
  *   <li>A follower creates each response in a thread pool, even that to a heartbeat. Here, the thread that sends the

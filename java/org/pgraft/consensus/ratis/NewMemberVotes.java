@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  * server must vote even if its own configuration does not list it (Ongaro, "Consensus: Bridging Theory and Practice",
  * section 4.1).
  *
- * <p>Works around Ratis 3.3.0: a new member rejects vote requests with ServerNotReadyException until it has received an
+ * <p>Works around Ratis 3.3.1: a new member rejects vote requests with ServerNotReadyException until it has received an
  * AppendEntries message that is not part of the catch-up. Observed in {@code InterruptedInitTest}: the cluster had no
  * leader after the restart of a member. Remove this class when Ratis votes in the state STARTING.
  *

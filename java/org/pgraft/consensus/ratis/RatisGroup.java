@@ -336,7 +336,7 @@ final class RatisGroup implements RaftGroup {
      * Gives one member a role, or removes it if the role is null.
      *
      * <p>With joint consensus, any number of voters could change at once (Raft paper, section 6). But a leader that is
-     * elected during a change commits the new configuration in Ratis 3.3.0 without a majority of the old one. This is
+     * elected during a change commits the new configuration in Ratis 3.3.1 without a majority of the old one. This is
      * safe if each majority of the new voters overlaps with each majority of the old ones, that is, if only one voter
      * changes. Observed in the source of {@code LeaderStateImpl.StartupLogEntry}. Remove the restriction when that
      * entry contains the previous voters.
@@ -360,7 +360,7 @@ final class RatisGroup implements RaftGroup {
     /**
      * Appends an entry if a new member makes no progress.
      *
-     * <p>Works around Ratis 3.3.0: the leader learns the position of a follower only when it sends new entries.
+     * <p>Works around Ratis 3.3.1: the leader learns the position of a follower only when it sends new entries.
      * Observed with a new node that had all entries when it restarted: its addition completed only after the next
      * write. Remove this method when the leader also learns the position from heartbeats.
      */

@@ -50,7 +50,7 @@ record RatisHealth(RatisServer server, RatisStateMachine stateMachine, NewMember
     }
 
     /**
-     * Whether Ratis has closed the group although this node was not removed. Ratis 3.3.0 does so after an error on one
+     * Whether Ratis has closed the group although this node was not removed. Ratis 3.3.1 does so after an error on one
      * of its essential threads, without any notification. {@code DiskFailureTest} covers it. Remove this check when
      * Ratis notifies the state machine.
      */

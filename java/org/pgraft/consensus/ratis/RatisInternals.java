@@ -26,7 +26,7 @@ import org.apache.ratis.util.JvmPauseMonitor;
 import org.apache.ratis.util.Timestamp;
 
 /**
- * The private methods and fields of Ratis 3.3.0 that pgraft uses. Most callers explain why they need them.
+ * The private methods and fields of Ratis 3.3.1 that pgraft uses. Most callers explain why they need them.
  *
  * <p>All are looked up when the class is loaded. So a version of Ratis that lacks one fails at the start, and not
  * during an election.
@@ -110,6 +110,19 @@ final class RatisInternals {
         return previous;
     }
 
+    /**
+     * Whether Ratis closes the state machine after an error of the apply thread. Only then does it do so within
+     * {@code StateMachineUpdater.stopAndJoin}. {@code DiskFailureTest} covers it.
+     */
+    static boolean isClosingAfterApplyError() {
+        for (StackTraceElement caller : Thread.currentThread().getStackTrace()) {
+            if (caller.getMethodName().equals("stopAndJoin")) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     /** Replaces the timeouts, also for the first election, for which Ratis would use others. */
     static void setProperties(RaftServer.Division member, DivisionProperties properties) {
         set(PROPERTIES, member, properties);
@@ -120,7 +133,7 @@ final class RatisInternals {
      * Stops the thread of Ratis that detects pauses of this process. The server must have started. Blocks until the
      * thread has ended, which it does at once.
      *
-     * <p>Works around Ratis 3.3.0: {@code JvmPauseMonitor} reads the statistics of the garbage collectors at least
+     * <p>Works around Ratis 3.3.1: {@code JvmPauseMonitor} reads the statistics of the garbage collectors at least
      * every 300 ms, with any configuration. In an idle cluster, this was a fifteenth of the CPU time. Remove this
      * method when the monitor can be disabled.
      *
@@ -135,7 +148,7 @@ final class RatisInternals {
     /**
      * Starts Ratis without JMX. Meanwhile, the bean of the member seems to be registered already.
      *
-     * <p>Works around Ratis 3.3.0: each member registers a bean, which pgraft does not use. That loads several hundred
+     * <p>Works around Ratis 3.3.1: each member registers a bean, which pgraft does not use. That loads several hundred
      * classes while the clients of a primary can wait for the start. Remove this method when Ratis has a setting for
      * it.
      */

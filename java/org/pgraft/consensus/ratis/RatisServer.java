@@ -390,7 +390,7 @@ public final class RatisServer implements AutoCloseable {
     /**
      * Notifies Ratis of a new snapshot, so that it purges the log before it.
      *
-     * <p>Works around Ratis 3.3.0: the timeout of an earlier request also ends the current one, because
+     * <p>Works around Ratis 3.3.1: the timeout of an earlier request also ends the current one, because
      * {@code SnapshotManagementRequestHandler.timeout()} ends whatever is pending. Observed when snapshots were taken
      * without a pause for 30 seconds. Remove the repetition when each timeout ends only its own request.
      *

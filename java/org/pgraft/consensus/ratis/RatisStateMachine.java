@@ -176,7 +176,7 @@ final class RatisStateMachine extends BaseStateMachine {
     /**
      * Raises the stored term to that of the log.
      *
-     * <p>Works around Ratis 3.3.0: if it fails to write a new term, it still accepts the entries of that term when the
+     * <p>Works around Ratis 3.3.1: if it fails to write a new term, it still accepts the entries of that term when the
      * leader sends them again. So after a disk error, the stored term can be lower than that of the log. The vote in
      * the raised term counts as given, because that term already had its leader (Raft paper, section 5.2).
      * {@code DiskFailureTest} covers it. Remove this method when Ratis rejects entries whose term it could not write.
@@ -459,6 +459,11 @@ final class RatisStateMachine extends BaseStateMachine {
 
     @Override
     public synchronized void close() {
+        if (RatisInternals.isClosingAfterApplyError()) {
+            // Ratis has only logged the cause. This class has already reported its own errors.
+            events.failed(new IOException(
+                    "could not write \"" + ConfigurationFile.in(log) + "\", or read the Raft log; see the server log"));
+        }
         getLifeCycle().checkStateAndClose(this::closeStore);
         segments.close();
     }

@@ -15,7 +15,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /**
  * Decides which messages of other nodes reach Ratis.
  *
- * <p>Works around Ratis 3.3.0: it follows any sender of entries with a sufficiently high term, even if it is not a
+ * <p>Works around Ratis 3.3.1: it follows any sender of entries with a sufficiently high term, even if it is not a
  * member. Observed in {@code PeerProtocolTest}. Remove the check when Ratis rejects messages from nodes that are not
  * members.
  *
@@ -69,7 +69,7 @@ final class SenderCheck {
     }
 
     /**
-     * Works around Ratis 3.3.0: the id of a request becomes a part of a path, so a sender could replace any file of the
+     * Works around Ratis 3.3.1: the id of a request becomes a part of a path, so a sender could replace any file of the
      * server. Remove the check when Ratis checks the id, as it does the names of the files.
      */
     private static boolean hasPlainId(SnapshotChunkProto chunk) {

@@ -9,7 +9,7 @@ import org.pgraft.node.runtime.BootClock;
  * but majorities that are two changes apart may not. So conclusions from overlapping majorities are only valid for the
  * time since the last change.
  *
- * <p>Works around Ratis 3.3.0: a new leader appends the current configuration without the previous voters, which hides
+ * <p>Works around Ratis 3.3.1: a new leader appends the current configuration without the previous voters, which hides
  * an incomplete change. Observed in the source of {@code LeaderStateImpl.StartupLogEntry}. Remove {@link #applied} when
  * that entry contains the previous voters; {@link RatisGroup#configurations} is then sufficient.
  *

@@ -39,7 +39,7 @@ public record ArchiveReader(Path data, String text) {
     /** Relative to the data directory. Each thread has its own file, because an earlier command can still hang. */
     static Path temporary() {
         return new ServerFiles(Path.of(""))
-                .folder("archived-" + Thread.currentThread().getId());
+                .folder("archived-" + Thread.currentThread().threadId());
     }
 
     /** Fetches the history file of a timeline. Empty if the command fails. */

@@ -46,9 +46,7 @@ final class FailoverReporter {
         } else if (now.epoch() != 0
                 && (now.epoch() != before.epoch() || before.electing().isPresent())) {
             events.report(EventKind.PRIMARY_ELECTED, last + " in epoch " + now.epoch());
-            log(
-                    now.promotions().get(now.promotions().size() - 1).reason(),
-                    last + " was elected as the primary of epoch " + now.epoch());
+            log(now.promotions().getLast().reason(), last + " was elected as the primary of epoch " + now.epoch());
         }
         now.promotions().stream()
                 .filter(promotion -> promotion.lostCommits() > 0)

@@ -27,7 +27,7 @@ final class ElectionTimes {
      */
     void see(FailoverState state, long nowNanos) {
         final List<Promotion> all = state.promotions();
-        final long latest = all.isEmpty() ? 0 : all.get(all.size() - 1).epoch();
+        final long latest = all.isEmpty() ? 0 : all.getLast().epoch();
         if (latest > last) {
             // The elections before the start of this node can be old.
             if (last != UNKNOWN) {

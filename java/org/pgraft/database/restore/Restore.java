@@ -54,8 +54,7 @@ public final class Restore implements Procedure {
                 // A recovery reaches a time only if a transaction has ended after it. An abort needs no standby.
                 final List<String> written = server.rows(
                         "BEGIN READ WRITE", "SELECT pg_current_wal_lsn() FROM pg_current_xact_id()", "ROLLBACK");
-                job.made(NewData.replacing(
-                        new WalEnd(job.state().epoch(), WalEnd.parseLsn(written.get(written.size() - 1)))));
+                job.made(NewData.replacing(new WalEnd(job.state().epoch(), WalEnd.parseLsn(written.getLast()))));
                 CurrentWal.archive(server::rows);
             } catch (IOException e) {
                 job.warning("could not archive the latest WAL: " + e.getMessage(), "");

@@ -81,7 +81,7 @@ public record FailoverState(
 
     /** Node id of the last server that was elected, 0 if there was none. */
     public int lastPrimary() {
-        return promotions.isEmpty() ? 0 : promotions.get(promotions.size() - 1).node();
+        return promotions.isEmpty() ? 0 : promotions.getLast().node();
     }
 
     /**
@@ -267,19 +267,19 @@ public record FailoverState(
 
     /** The epoch of the last primary; 0 if there was none. */
     public long lastEpoch() {
-        return promotions.isEmpty() ? 0 : promotions.get(promotions.size() - 1).epoch();
+        return promotions.isEmpty() ? 0 : promotions.getLast().epoch();
     }
 
     /** Whether the first primary has not been replaced yet, and has not restarted. */
     boolean isFirstEpoch() {
-        return promotions.get(promotions.size() - 1).reason() == Reason.CREATED;
+        return promotions.getLast().reason() == Reason.CREATED;
     }
 
     /**
      * Whether it is not recorded yet that the last primary has admitted clients, and how long there was none before it.
      */
     public boolean lastOutageUnknown() {
-        return !promotions.isEmpty() && !promotions.get(promotions.size() - 1).hasServed();
+        return !promotions.isEmpty() && !promotions.getLast().hasServed();
     }
 
     /**
@@ -298,7 +298,7 @@ public record FailoverState(
      * How long the winner of the last election may take until it is promoted. Each failure in a row doubles the time.
      */
     public long promotionSeconds() {
-        return PROMOTION_SECONDS << Math.min(Math.max(0, unserved().size() - 1), DOUBLED_MAX);
+        return PROMOTION_SECONDS << Math.clamp(unserved().size() - 1L, 0, DOUBLED_MAX);
     }
 
     /** How many of the latest promotions have failed on a server, since a primary has admitted clients. */
@@ -310,7 +310,7 @@ public record FailoverState(
 
     /** Records how long there was no primary before the last promotion. */
     public FailoverState withOutage(long millis) {
-        return with(promotions.get(promotions.size() - 1).withOutage(millis));
+        return with(promotions.getLast().withOutage(millis));
     }
 
     /**
@@ -385,7 +385,7 @@ public record FailoverState(
 
     /** Whether a server has the data for which it was elected. */
     boolean isElected(ServerReport server) {
-        final Promotion last = promotions.get(promotions.size() - 1);
+        final Promotion last = promotions.getLast();
         return last.node() == server.node() && server.end().equals(last.start()) && isCopy(server);
     }
 
@@ -439,8 +439,7 @@ public record FailoverState(
      * diverged, or its timeline is too old to be known.
      */
     public boolean contains(WalEnd end) {
-        long timeline =
-                promotions.isEmpty() ? 0 : promotions.get(promotions.size() - 1).epoch();
+        long timeline = promotions.isEmpty() ? 0 : promotions.getLast().epoch();
         while (timeline != end.epoch()) {
             final Optional<Promotion> promotion = promotion(timeline);
             // A server that was promoted without pgraft can have a later timeline than the epoch for which it was

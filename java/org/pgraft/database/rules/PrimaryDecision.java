@@ -135,7 +135,7 @@ public record PrimaryDecision(Rules rules, boolean afterShutdown) {
         final List<Promotion> all = state.promotions();
         final boolean failed = all.size() > 1
                 && state.unserved().size() == 1
-                && all.get(all.size() - 1).reason() == Reason.SWITCHOVER
+                && all.getLast().reason() == Reason.SWITCHOVER
                 && state.orders().successor() == 0;
         final ServerReport old =
                 failed ? cluster.reports().get(all.get(all.size() - 2).node()) : null;
@@ -173,7 +173,7 @@ public record PrimaryDecision(Rules rules, boolean afterShutdown) {
         final long earlier = state.promotions().stream()
                 .filter(last -> last.reason() == Reason.UNUSABLE && cluster.ageMillis(last) < UNUSABLE_MEMORY_MILLIS)
                 .count();
-        final Promotion current = state.promotions().get(state.promotions().size() - 1);
+        final Promotion current = state.promotions().getLast();
         // All servers can depend on the same storage.
         final Map<Integer, ServerReport> usable = new HashMap<>(cluster.reports());
         usable.values()

@@ -25,7 +25,7 @@ public final class SlotValidity {
             return 0;
         }
         // A later loss can end the WAL before the position of an earlier one, so only the last counts.
-        final Promotion last = losses.get(losses.size() - 1);
+        final Promotion last = losses.getLast();
         return Math.max(last.start().position(), last.noticed()) + 1;
     }
 

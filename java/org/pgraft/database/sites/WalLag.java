@@ -34,9 +34,7 @@ public final class WalLag {
     }
 
     private WalEnd last() {
-        return samples.isEmpty()
-                ? WalEnd.EMPTY
-                : samples.get(samples.size() - 1).end();
+        return samples.isEmpty() ? WalEnd.EMPTY : samples.getLast().end();
     }
 
     /** Returns the lag of a server; empty if it lacks WAL from before the first sample. */

@@ -55,7 +55,7 @@ record PgUpgrade(Job job, Release next, Path oldData, Path newData) {
         upgrade.arguments(List.of(
                 "--link",
                 "--no-sync",
-                "--jobs=" + Math.max(2, Math.min(JOBS_MAX, Runtime.getRuntime().availableProcessors())),
+                "--jobs=" + Math.clamp(Runtime.getRuntime().availableProcessors(), 2, JOBS_MAX),
                 "--old-bindir=" + programs(job.running()),
                 "--new-bindir=" + programs(next),
                 "--old-datadir=" + oldData,

@@ -121,6 +121,6 @@ public record AccessRule(int index, String line, List<String> fields) {
     }
 
     public boolean rejects() {
-        return fields.get(fields.size() - 1).equals("reject");
+        return fields.getLast().equals("reject");
     }
 }

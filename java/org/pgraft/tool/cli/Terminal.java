@@ -20,7 +20,7 @@ public final class Terminal {
     }
 
     /** Whether there is a user to ask. */
-    @SuppressWarnings("SystemConsoleNull") // Java 17 has no other test
+    @SuppressWarnings("SystemConsoleNull") // since Java 25, there is again no console without a terminal
     public static boolean exists() {
         return System.console() != null;
     }

@@ -85,7 +85,7 @@ final class Doctor {
                 .mapToLong(Server::electionMillis)
                 .max()
                 .orElse(0);
-        return Duration.ofMillis(Math.min(10_000, Math.max(5000, 3 * timeout)));
+        return Duration.ofMillis(Math.clamp(3 * timeout, 5000, 10_000));
     }
 
     /** Returns false if waiting can help. */

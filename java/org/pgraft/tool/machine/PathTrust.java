@@ -66,7 +66,7 @@ public final class PathTrust {
     }
 
     private Part last() {
-        return parts.get(parts.size() - 1);
+        return parts.getLast();
     }
 
     /** In a directory such as /tmp, a user can add a missing name, but not replace that of another user. */
@@ -126,7 +126,7 @@ public final class PathTrust {
     public static InputStream open(Path file) throws IOException {
         final PathTrust trust = of(file);
         try {
-            // Without a filter, Java 21 asks the file for its position, which fails for a pipe.
+            // Without a filter, Java asks the file for its position, which fails for a pipe.
             return new DataInputStream(
                     trust.endangersRoot() ? Account.ofServers().orElseThrow().open(file) : Files.newInputStream(file));
         } catch (AccessDeniedException e) {

@@ -226,7 +226,7 @@ public record Sandbox(
 
     public String clusterId() {
         final List<String> ids = values(settings, "pgraft.cluster_id=");
-        return ids.get(ids.size() - 1);
+        return ids.getLast();
     }
 
     public boolean hasFailover() {

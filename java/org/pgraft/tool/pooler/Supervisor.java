@@ -153,8 +153,6 @@ public final class Supervisor {
                 "-XX:MinHeapFreeRatio=10",
                 "-XX:TieredStopAtLevel=1",
                 "-XX:CompileThresholdScaling=10",
-                // Early updates of Java 17 lack the next option.
-                "-XX:+IgnoreUnrecognizedVMOptions",
                 "-XX:TrimNativeHeapInterval=10000",
                 "-Dsun.net.inetaddr.ttl=5",
                 "-Dsun.net.inetaddr.negative.ttl=0"));

@@ -140,9 +140,7 @@ final class ConfigFiles {
     /** Whether {@link #set} with this value would repeat the line that counts. */
     boolean has(String name, String value) throws IOException {
         final List<Place> places = find(name);
-        return places.isEmpty()
-                ? value.isEmpty()
-                : text(places.get(places.size() - 1)).contains("'" + value + "'");
+        return places.isEmpty() ? value.isEmpty() : text(places.getLast()).contains("'" + value + "'");
     }
 
     /** The first matching line of {@code pg_hba.conf} counts, so that of the members is at the top. */

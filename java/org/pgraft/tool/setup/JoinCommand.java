@@ -268,7 +268,7 @@ public final class JoinCommand implements Action {
         }
         connections.requireIncoming(host, port, machine.port());
         final int id = confirmation.isDryRun()
-                ? members.all().get(members.all().size() - 1).id() + 1
+                ? members.all().getLast().id() + 1
                 : primary.ask(session -> new MemberRoles(session).nextNodeId());
         return new Node(cluster, id, name, host, port, connections.witness(), false, site);
     }

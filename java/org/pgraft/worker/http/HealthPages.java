@@ -91,7 +91,7 @@ final class HealthPages {
             return NO_STANDBY;
         }
         final List<String> lags = parameters.getOrDefault("lag", List.of());
-        return lags.isEmpty() ? Health.ANY_LAG : bytes(lags.get(lags.size() - 1));
+        return lags.isEmpty() ? Health.ANY_LAG : bytes(lags.getLast());
     }
 
     private static long bytes(String size) {

@@ -118,7 +118,7 @@ final class ApplicationsTest extends ClusterTest {
         machine.write("listener/loop.py", Examples.block(GUIDE, "LISTEN jobs"));
         machine.write("node/clients.js", """
             import pg from 'pg';
-            import PgBoss from 'pg-boss';
+            import { PgBoss } from 'pg-boss';
             import postgres from 'postgres';
             export { boss, pool, sql };
             """ + Examples.block(GUIDE, "new pg.Pool"));

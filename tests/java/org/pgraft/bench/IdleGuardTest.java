@@ -29,9 +29,6 @@ import org.pgraft.harness.TestPooler;
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class IdleGuardTest {
     private static final int HEARTBEATS = 80;
-    private static final int LATER_JAVA_MEGABYTES = 10;
-
-    /** With Java 17, a pooler needs 32 MB. Later versions need more. */
     private static final int POOLER_MEGABYTES = 45;
 
     private static FailoverCluster cluster;
@@ -52,7 +49,7 @@ final class IdleGuardTest {
     static void start() throws Exception {
         cluster = FailoverCluster.started(Map.of(
                 "pgraft.jvm_options",
-                "-Xlog:gc,gc+init:file=gc.log::filecount=0 -Xlog:class+load:file=classes.log:none:filecount=0",
+                "-Xlog:gc:file=gc.log::filecount=0 -Xlog:class+load:file=classes.log:none:filecount=0",
                 "autovacuum",
                 "off"));
         cluster.makeLeader(cluster.primary());
@@ -95,16 +92,16 @@ final class IdleGuardTest {
             System.out.println(node + ": " + all + " classes, " + own + " of pgraft and its libraries");
 
             assertTrue(own > 0 && own <= 4550, own + " classes of pgraft and its libraries");
-            assertTrue(all <= (hasJava17(node) ? 7950 : 9000), all + " classes");
+            assertTrue(all <= 7950, all + " classes");
         }
     }
 
-    /** @param megabytes the limit for memory with Java 17 */
+    /** @param megabytes the limit for memory */
     private static void assertLittle(TestNode node, Work limit, int megabytes) throws Exception {
         ProcessUsage worker = ProcessUsage.ofWorker(node);
         assertTrue(collections(node) > 0, "the collections of the start are not in the log");
         Work work = Await.value("the work of " + node, () -> count(node, worker), found -> found.isWithin(limit));
-        long most = 1024L * (megabytes + (hasJava17(node) ? 0 : LATER_JAVA_MEGABYTES));
+        long most = 1024L * megabytes;
         long kilobytes =
                 Await.value("anonymous memory in kB", () -> worker.memory().anonymous(), kb -> kb < most);
         System.out.println(node + ": " + work + ", " + kilobytes + " kB");
@@ -133,10 +130,6 @@ final class IdleGuardTest {
 
     private static long collections(TestNode node) throws Exception {
         return matches(node, "gc.log", "Pause");
-    }
-
-    private static boolean hasJava17(TestNode node) throws Exception {
-        return matches(node, "gc.log", "Version: 17") > 0;
     }
 
     private static long matches(TestNode node, String file, String pattern) throws Exception {

@@ -67,7 +67,7 @@ final class MachinePagesTest {
             if (parts.isEmpty() || block.has("new machines")) {
                 parts.add(new ArrayList<>());
             }
-            parts.get(parts.size() - 1).add(block);
+            parts.getLast().add(block);
         }
         return parts;
     }

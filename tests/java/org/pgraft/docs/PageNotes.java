@@ -50,9 +50,7 @@ final class PageNotes {
                 here = line.equals("[" + page + "]");
             } else if (here && line.startsWith("    ")) {
                 String[] parts = line.strip().split(": ", 2);
-                entries.get(entries.size() - 1)
-                        .notes()
-                        .add(new Document.Note(parts[0], parts.length == 1 ? "" : parts[1]));
+                entries.getLast().notes().add(new Document.Note(parts[0], parts.length == 1 ? "" : parts[1]));
             } else if (here && !line.isBlank()) {
                 entries.add(new Entry(line, new ArrayList<>()));
             }

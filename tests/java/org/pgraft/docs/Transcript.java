@@ -119,8 +119,8 @@ record Transcript(String user, String machine, String directory, String command,
     private static List<String> withoutEnd(List<String> lines) {
         List<String> normal =
                 new ArrayList<>(lines.stream().map(Transcript::normal).toList());
-        while (!normal.isEmpty() && normal.get(normal.size() - 1).isEmpty()) {
-            normal.remove(normal.size() - 1);
+        while (!normal.isEmpty() && normal.getLast().isEmpty()) {
+            normal.removeLast();
         }
         return normal;
     }

@@ -131,7 +131,7 @@ public final class NodeClock {
 
     /** Converts a time of the machine's clock to that of the node, after all changes so far. */
     private long shown(long from) {
-        Rate last = rates.get(rates.size() - 1);
+        Rate last = rates.getLast();
         long since = from - last.from;
         // without overflow; the library uses 128 bits
         return last.shown + since / MILLION * last.millionths + since % MILLION * last.millionths / MILLION;

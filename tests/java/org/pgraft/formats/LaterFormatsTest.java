@@ -224,7 +224,7 @@ final class LaterFormatsTest extends EngineFixture {
     private void writeLog(List<LogEntryProto> log, ByteBuffer request) throws IOException {
         List<LogEntryProto> entries = new ArrayList<>(log);
         entries.add(LogEntryProto.newBuilder()
-                .setTerm(log.get(log.size() - 1).getTerm())
+                .setTerm(log.getLast().getTerm())
                 .setIndex(log.size())
                 .setStateMachineLogEntry(StateMachineLogEntryProto.newBuilder()
                         .setClientId(ClientId.randomId().toByteString())

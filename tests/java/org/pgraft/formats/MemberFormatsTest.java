@@ -108,8 +108,7 @@ final class MemberFormatsTest extends EngineFixture {
     @Test
     void when_a_committed_log_is_applied_then_the_responses_have_the_committed_bytes() throws Exception {
         List<Path> members = samples();
-        Formats.Step write =
-                directory -> Files.write(directory.resolve("bytes.txt"), responses(members.get(members.size() - 1)));
+        Formats.Step write = directory -> Files.write(directory.resolve("bytes.txt"), responses(members.getLast()));
         for (Path sample : Formats.versions("responses", temp, write)) {
             assertIterableEquals(
                     Files.readAllLines(sample.resolve("bytes.txt")), responses(sample.resolveSibling("member")));

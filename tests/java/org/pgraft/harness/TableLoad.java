@@ -207,7 +207,7 @@ public final class TableLoad {
     }
 
     private String lastError() {
-        return errors.isEmpty() ? "none" : errors.get(errors.size() - 1);
+        return errors.isEmpty() ? "none" : errors.getLast();
     }
 
     /** Forgets earlier gaps and waits, except the time since the last acknowledged row. */

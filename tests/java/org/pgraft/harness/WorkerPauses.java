@@ -42,7 +42,7 @@ final class WorkerPauses {
                     DEADLINE,
                     () -> BUCKET.matcher(read(endpoint)).results().toList(),
                     found -> !found.isEmpty());
-            String total = buckets.get(buckets.size() - 1).group(2);
+            String total = buckets.getLast().group(2);
             return buckets.stream()
                     .filter(bucket -> bucket.group(2).equals(total))
                     .map(bucket -> "at most " + bucket.group(1) + " s")

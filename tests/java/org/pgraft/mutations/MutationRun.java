@@ -135,7 +135,7 @@ final class MutationRun {
         if (rounds.isEmpty()) {
             return "";
         }
-        RoundResult last = rounds.get(rounds.size() - 1);
+        RoundResult last = rounds.getLast();
         return names(last) + " by " + last.fault();
     }
 

@@ -16,7 +16,7 @@ final class RpmTest extends ReleasesFixture {
 
     /** As in release 9, the directory gets another name. */
     private static final String UPDATE_JAVA =
-            "cd /usr/lib/jvm; mv java-21-* java-21-openjdk-21.0.2-1.el9; ln -sfn java-21-* jre-21";
+            "cd /usr/lib/jvm; mv java-25-* java-25-openjdk-25.0.2-1.el9; ln -sfn java-25-* jre-25";
 
     /** Prints each version of glibc that a library for this processor needs, also one in a jar. */
     private static final String GLIBC_VERSIONS = """

@@ -103,7 +103,7 @@ final class HashTest {
 
     private TestStore store() throws Exception {
         opened.add(TestStore.create(directory.resolve("store" + opened.size())));
-        return opened.get(opened.size() - 1);
+        return opened.getLast();
     }
 
     private long after(ByteBuffer... requests) throws Exception {

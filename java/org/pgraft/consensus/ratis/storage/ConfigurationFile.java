@@ -20,10 +20,9 @@ import org.pgraft.shared.os.HostPort;
 /**
  * The file in which Ratis keeps the last configuration, in case the log entry has been purged. Stateless.
  *
- * <p>Works around Ratis 3.3.0: it renames the file without an fsync of the directory, only logs a failed write, and
- * continues without members if it cannot read the file. Observed in {@code PowerCutTest}, as a missing file after the
- * first snapshot, and in {@code DiskFailureTest}, as an empty one. Remove this class when Ratis writes the file durably
- * and reports errors.
+ * <p>Works around Ratis 3.3.1: it renames the file without an fsync of the directory, and even after a failed write.
+ * Observed in {@code PowerCutTest}, as a missing file after the first snapshot, and in {@code DiskFailureTest}, as an
+ * empty one. Remove this class when Ratis writes the file durably.
  *
  * <p>The log may only be purged after {@link #makeDurable}.
  */

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
  * (Raft paper, figure 2: currentTerm and votedFor). Otherwise a node could vote twice in one term after a power
  * failure.
  *
- * <p>Works around Ratis 3.3.0: it renames {@code raft-meta} without an fsync of the directory, and replaces the file by
+ * <p>Works around Ratis 3.3.1: it renames {@code raft-meta} without an fsync of the directory, and replaces the file by
  * an empty one if a write fails. Observed with {@code RaftStorageMetadataFileImpl}, and in {@code DiskFailureTest}.
  * Remove this class when Ratis syncs the directory before it responds, and keeps the old file after a failed write.
  *

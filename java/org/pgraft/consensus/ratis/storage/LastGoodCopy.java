@@ -12,7 +12,7 @@ import org.pgraft.shared.os.DurableFile;
 /**
  * Keeps a copy of a small file that Ratis replaces, in {@code <name>.kept} next to it. Stateless.
  *
- * <p>Works around Ratis 3.3.0: {@code AtomicFileOutputStream} renames the new file into place even if a write failed,
+ * <p>Works around Ratis 3.3.1: {@code AtomicFileOutputStream} renames the new file into place even if a write failed,
  * so a full disk or a full heap leaves an incomplete file. Observed in {@code DiskFailureTest} and
  * {@code JvmCrashTest}. Remove this class when a failed write keeps the old file.
  */

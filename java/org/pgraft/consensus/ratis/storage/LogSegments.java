@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Checks and repairs the segment files of the log before Ratis opens it, and keeps their names durable afterwards.
  *
- * <p>Works around Ratis 3.3.0: it renames and creates segments without an fsync of the directory, and treats all
+ * <p>Works around Ratis 3.3.1: it renames and creates segments without an fsync of the directory, and treats all
  * entries that it finds in a file as flushed. Observed in {@code PowerCutTest} and {@code DiskFailureTest}: Ratis
  * rejected a log in which the open segment had its old name again. Remove this class when Ratis syncs the directory
  * before it acknowledges entries, and syncs the open segment when it opens the log.

@@ -18,7 +18,7 @@ import org.pgraft.shared.os.CorruptFileException;
 /**
  * Reads a log segment, and distinguishes an incomplete last write from corruption.
  *
- * <p>Works around Ratis 3.3.0: its reader treats an entry with a wrong length as an incomplete write, and drops it and
+ * <p>Works around Ratis 3.3.1: its reader treats an entry with a wrong length as an incomplete write, and drops it and
  * all later entries. Observed in {@code CorruptionTest}, which flips bits in segments. Remove this class when Ratis
  * reports such an entry as corrupted.
  *

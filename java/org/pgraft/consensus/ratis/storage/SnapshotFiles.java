@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * file next to it. The snapshot gets its name, and the directory is synced, before the checksum is written. A file
  * without a checksum is thus incomplete.
  *
- * <p>Works around Ratis 3.3.0: a failed write leaves an empty checksum file, and one unreadable checksum makes Ratis
+ * <p>Works around Ratis 3.3.1: a failed write leaves an empty checksum file, and one unreadable checksum makes Ratis
  * ignore all snapshots. Observed in {@code DiskFailureTest}. Remove the checks and the own writer of checksums when
  * Ratis keeps the old file after a failed write and skips only the unreadable snapshot.
  *
@@ -89,7 +89,7 @@ public record SnapshotFiles(Path scratch, DirectorySync sync, Executor executor)
     }
 
     /**
-     * Verifies and syncs a received snapshot. Ratis 3.3.0 renames it without an fsync, and then purges the log. Remove
+     * Verifies and syncs a received snapshot. Ratis 3.3.1 renames it without an fsync, and then purges the log. Remove
      * this method when Ratis syncs the snapshot and its directory.
      */
     public static void acceptReceived(Path snapshot) throws IOException {

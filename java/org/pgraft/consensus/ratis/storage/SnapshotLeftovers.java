@@ -14,7 +14,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Cleans up after interrupted transfers of a snapshot from the leader.
  *
- * <p>Works around Ratis 3.3.0: it never deletes the directory {@code tmp/snapshot-<id>} of an aborted transfer, and a
+ * <p>Works around Ratis 3.3.1: it never deletes the directory {@code tmp/snapshot-<id>} of an aborted transfer, and a
  * crash during the installation can leave no snapshot in {@code sm}. Observed in {@code EngineTest}: the disk filled
  * up, and a node did not start after a crash. Remove this class when Ratis deletes aborted transfers and completes an
  * interrupted installation.
@@ -42,7 +42,7 @@ public final class SnapshotLeftovers {
         final boolean missing = DurableFile.list(snapshots).isEmpty();
         if (missing && !previous.isEmpty()) {
             // The names end with a date.
-            final Path newest = previous.get(previous.size() - 1);
+            final Path newest = previous.getLast();
             LOG.warn("the installation of a snapshot was interrupted: restoring \"{}\"", newest);
             Files.move(newest, snapshots, StandardCopyOption.REPLACE_EXISTING);
         }

@@ -10,7 +10,7 @@ import org.pgraft.node.runtime.EngineException;
 /**
  * Detects that Ratis cannot write its term or vote.
  *
- * <p>Works around Ratis 3.3.0: a failed write ends the election with a log message only, and the node never starts
+ * <p>Works around Ratis 3.3.1: a failed write ends the election with a log message only, and the node never starts
  * another one. Observed in {@code DiskFailureTest}: the node kept running without participating. Remove this class when
  * Ratis reports the error or tries again.
  *

@@ -137,7 +137,7 @@ final class LogRequestHandler extends SimpleChannelInboundHandler<AppendEntriesR
     /**
      * Makes this node a follower of the sender, if that is the leader.
      *
-     * <p>Works around Ratis 3.3.0: if this node is a candidate, {@code RaftServerImpl.appendEntriesAsync} blocks until
+     * <p>Works around Ratis 3.3.1: if this node is a candidate, {@code RaftServerImpl.appendEntriesAsync} blocks until
      * the election has ended. That can take an election timeout if another member is down. But the node becomes a
      * follower immediately. So another thread passes an empty message to Ratis, and the message of the leader does not
      * wait. Found by reading the source. Remove this method when Ratis does not block; {@code LogRequestHandlerTest}

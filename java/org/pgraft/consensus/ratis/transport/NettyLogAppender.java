@@ -128,6 +128,19 @@ public final class NettyLogAppender extends LogAppenderBase {
         return current != null && !current.unanswered.isEmpty();
     }
 
+    /**
+     * After a snapshot, Ratis would send entries even if the leader no longer knows the one before them. This class
+     * sends only entries that the follower can compare with its log, so the follower needs the latest snapshot.
+     */
+    @Override
+    public boolean shouldInstallSnapshot(boolean hasSnapshot) {
+        final long next = getFollower().getNextIndex();
+        return super.shouldInstallSnapshot(hasSnapshot)
+                || (next > RaftLog.LEAST_VALID_LOG_INDEX
+                        && next == getRaftLog().getStartIndex()
+                        && getPrevious(next) == null);
+    }
+
     /** Also called by Ratis when there are new entries or the commit index has changed. */
     @Override
     public void notifyLogAppender() {
@@ -287,7 +300,7 @@ public final class NettyLogAppender extends LogAppenderBase {
     /**
      * Creates the next message; null if the log does not contain the next entry any more.
      *
-     * <p>Works around Ratis 3.3.0: {@code LogAppenderBase.newAppendEntriesRequest} collects entries in a buffer. If it
+     * <p>Works around Ratis 3.3.1: {@code LogAppenderBase.newAppendEntriesRequest} collects entries in a buffer. If it
      * fails to read one, the buffer is never empty again, and each later call fails. When Ratis clears the buffer after
      * an error, that method can replace this one; {@code LogAppenderErrorsTest} covers it.
      */

@@ -72,7 +72,7 @@ final class SnapshotSender {
     /**
      * Lets only the last part have a configuration. That one is committed, and its index is within the snapshot.
      *
-     * <p>Works around Ratis 3.3.0, which sends the latest configuration of the leader with each part. If that is later
+     * <p>Works around Ratis 3.3.1, which sends the latest configuration of the leader with each part. If that is later
      * than the snapshot, the follower drops it with the next entries, and returns to one from before the snapshot. If
      * it is not committed, another one can get its index, and the follower then fails at each start. Found by reading
      * the source. Remove this method when Ratis sends the configuration of the snapshot.

@@ -18,8 +18,8 @@ public record Lacks(List<String> essential, int others, Preloads preloads, Logic
     public static final Lacks NONE = new Lacks(List.of(), 0);
 
     /** The server that lacks less is the greater one. */
-    public static final Comparator<Lacks> PREFERENCE = Comparator.comparing((Lacks lacks) -> lacks.essential.size())
-            .thenComparing(Lacks::others)
+    public static final Comparator<Lacks> PREFERENCE = Comparator.comparingInt((Lacks lacks) -> lacks.essential.size())
+            .thenComparingInt(Lacks::others)
             .reversed();
 
     private static final int ESSENTIAL_MAX = 16;

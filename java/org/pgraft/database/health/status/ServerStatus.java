@@ -159,7 +159,7 @@ public record ServerStatus(
         return switch (reported.state()) {
             case RUNNING -> orders.paused() ? reported.and(paused(orders)) : reported;
             case PROMOTING -> {
-                final Promotion last = state.promotions().get(state.promotions().size() - 1);
+                final Promotion last = state.promotions().getLast();
                 final String hint = "It was elected at "
                         + Instant.ofEpochMilli(last.atMillis()).truncatedTo(ChronoUnit.SECONDS) + ". After "
                         + state.promotionSeconds()

@@ -196,7 +196,7 @@ abstract class LeaderLeaseFixture {
         }
 
         long lastExpiry() {
-            return published.get(published.size() - 1);
+            return published.getLast();
         }
     }
 }

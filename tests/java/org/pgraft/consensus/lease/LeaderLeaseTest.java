@@ -14,7 +14,7 @@ final class LeaderLeaseTest extends LeaderLeaseFixture {
     @Test
     void when_a_majority_confirms_the_term_then_the_lease_starts_when_the_request_was_sent() {
         acquireLease();
-        final long sent = quorum.sentAt.get(quorum.sentAt.size() - 1);
+        final long sent = quorum.sentAt.getLast();
 
         assertEquals(sent + LEASE * MS, publisher.lastExpiry());
         assertEquals(7, lease.heldTerm(now));

@@ -310,8 +310,8 @@ public final class SimulatedMember implements LeaseQuorum, LeasePublisher {
     }
 
     private static boolean isNewer(List<Entry> log, List<Entry> than) {
-        final long lastTerm = log.isEmpty() ? 0 : log.get(log.size() - 1).term();
-        final long otherTerm = than.isEmpty() ? 0 : than.get(than.size() - 1).term();
+        final long lastTerm = log.isEmpty() ? 0 : log.getLast().term();
+        final long otherTerm = than.isEmpty() ? 0 : than.getLast().term();
         return lastTerm > otherTerm || lastTerm == otherTerm && log.size() > than.size();
     }
 

@@ -204,7 +204,7 @@ class ProposalQueueTest {
         final CompletableFuture<ByteBuffer> response = submit(1000);
         pass(0);
         for (int i = 0; i < 200 && !response.isDone(); i++) {
-            attempts.get(attempts.size() - 1).complete(ProposalResult.NOT_APPENDED);
+            attempts.getLast().complete(ProposalResult.NOT_APPENDED);
             pass(20);
         }
 
@@ -230,7 +230,7 @@ class ProposalQueueTest {
                 SqlState.NOT_ACCEPTED, Responses.failure(shortRequest.join()).sqlState());
 
         reject();
-        final Batch last = proposed.get(proposed.size() - 1);
+        final Batch last = proposed.getLast();
         assertEquals(1, last.requests().size(), "the rejected request must not be executed");
         assertEquals(proposed.get(1).seq(), last.seq());
         done(attempts.size() - 1, 11, 1);
@@ -245,7 +245,7 @@ class ProposalQueueTest {
         for (int i = 0; i < 400 && !response.isDone(); i++) {
             // Without the earlier last attempt, one would be in progress at the deadline.
             pass(18);
-            attempts.get(attempts.size() - 1).complete(ProposalResult.NOT_APPENDED);
+            attempts.getLast().complete(ProposalResult.NOT_APPENDED);
             pass(0);
             for (int offers = proposed.size(); offers == proposed.size() && !response.isDone(); ) {
                 pass(1);
@@ -264,7 +264,7 @@ class ProposalQueueTest {
         attempts.get(0).complete(ProposalResult.UNKNOWN);
         pass(20);
         for (int i = 0; i < 200 && !response.isDone(); i++) {
-            attempts.get(attempts.size() - 1).complete(ProposalResult.NOT_APPENDED);
+            attempts.getLast().complete(ProposalResult.NOT_APPENDED);
             pass(20);
         }
 
@@ -346,7 +346,7 @@ class ProposalQueueTest {
     }
 
     private void reject() {
-        attempts.get(attempts.size() - 1).complete(ProposalResult.NOT_APPENDED);
+        attempts.getLast().complete(ProposalResult.NOT_APPENDED);
         pass(0);
         pass(20);
     }

@@ -22,7 +22,7 @@ final class ReportSenderTest {
                 case "leader" -> leader;
                 case "report" -> {
                     sent.add(new CompletableFuture<>());
-                    yield sent.get(sent.size() - 1);
+                    yield sent.getLast();
                 }
                 default -> throw new UnsupportedOperationException(method);
             }),

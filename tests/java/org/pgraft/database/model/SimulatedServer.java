@@ -89,7 +89,7 @@ final class SimulatedServer {
     }
 
     static WalEnd end(List<Long> records) {
-        return new WalEnd(records.get(records.size() - 1) & (1L << EPOCH_BITS) - 1, records.size());
+        return new WalEnd(records.getLast() & (1L << EPOCH_BITS) - 1, records.size());
     }
 
     /** The same commits on the first timeline, as after pg_upgrade. A second conversion changes nothing. */

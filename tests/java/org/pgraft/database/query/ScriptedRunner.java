@@ -21,7 +21,7 @@ public final class ScriptedRunner implements QueryRunner {
 
     @Override
     public Optional<Result> result() {
-        return Optional.ofNullable(results.get(visited.get(visited.size() - 1)));
+        return Optional.ofNullable(results.get(visited.getLast()));
     }
 
     /** Calls a tick ten times for each second, with the time. */

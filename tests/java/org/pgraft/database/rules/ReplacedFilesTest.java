@@ -30,7 +30,7 @@ final class ReplacedFilesTest {
         final List<Promotion> all = List.of(promotions);
         return new FailoverState(
                 5,
-                all.get(all.size() - 1).epoch(),
+                all.getLast().epoch(),
                 Optional.empty(),
                 "10.0.0.1:5432",
                 Set.of(new CommitQuorum(Set.of(1), 0)),

@@ -99,7 +99,7 @@ final class ClientOperations {
 
     private Session connect(String database) throws SQLException {
         sessions.add(port.connect("app", "secret", database));
-        return sessions.get(sessions.size() - 1);
+        return sessions.getLast();
     }
 
     /** Before each statement, another client begins a transaction. So a pool has to use another connection. */

@@ -65,7 +65,7 @@ final class RoleCommandsTest extends ClusterTest {
                 node + " has run the command for " + call,
                 () -> lines(node, "calls"),
                 calls -> !calls.isEmpty()
-                        && calls.get(calls.size() - 1).equals(call)
+                        && calls.getLast().equals(call)
                         && node.host().run("test", "-e", path(node, "running")).status() != 0);
         assertFalse(lines(node, "calls").contains("overlap"));
     }

@@ -1,11 +1,16 @@
 package org.pgraft.scenarios.operations;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
+import org.pgraft.harness.Output;
+import org.pgraft.harness.TestCluster;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -30,11 +35,34 @@ final class JavaUpdateTest extends ClusterTest {
         chmod +x "$1/lib/jspawnhelper"
         """;
 
+    private static final String OLD = """
+        mkdir -p "$1/lib/server" "$1/bin"
+        install /dev/null "$1/bin/java"
+        touch "$1/lib/server/libjvm.so"
+        echo 'JAVA_VERSION="21.0.9"' >"$1/release"
+        """;
+
     private static final String CLOSED_JARS = """
         open=$(readlink /proc/"$1"/fd/* || true)
         engine=$(echo "$open" | grep -m 1 /pgraft.jar)
         ls "${engine%/*}"/*.jar | grep -vxF "$open" || true
         """;
+
+    @Test
+    void when_java_is_too_old_then_the_worker_and_the_program_say_so() throws Exception {
+        TestNode node = closeAfterTest(TestCluster.waiting(1)).node(1);
+        String home = java(node);
+        node.host().run("sh", "-ec", OLD, "sh", home).orFail("creating an old Java");
+        node.set("pgraft.libjvm", home + "/lib/server/libjvm.so");
+        node.stop("fast");
+        node.startServer();
+        Await.until("the worker names the release", () -> node.logged("belongs to Java 21; set pgraft.libjvm") > 0);
+
+        String launcher = Files.readString(Path.of("packaging/installed/pgraft"));
+        Output output = node.host().run("env", "JAVA_HOME=" + home, "sh", "-c", launcher, home + "/pgraft");
+        assertEquals(1, output.status());
+        assertTrue(output.text().contains("is too old; install Java 25 or later"), output.text());
+    }
 
     @Test
     void when_java_was_updated_without_a_restart_then_role_commands_and_copies_work() throws Exception {

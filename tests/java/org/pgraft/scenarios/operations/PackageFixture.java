@@ -53,7 +53,7 @@ abstract class PackageFixture {
         // The last two lines name the images. Progress messages come before them.
         List<String> lines = output.lines().toList();
         bare = lines.get(lines.size() - 2);
-        image = lines.get(lines.size() - 1);
+        image = lines.getLast();
     }
 
     @AfterEach

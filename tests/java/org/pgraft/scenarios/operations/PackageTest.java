@@ -92,7 +92,7 @@ final class PackageTest extends PackageFixture {
         assertNotEquals(archive, second, "no archive for the new jars");
         root(
                 machine,
-                "dpkg-trigger --no-await --by-package=openjdk-21-jre-headless /usr/lib/jvm && dpkg --configure"
+                "dpkg-trigger --no-await --by-package=openjdk-25-jre-headless /usr/lib/jvm && dpkg --configure"
                         + " --pending");
         assertNotEquals(
                 second, root(machine, "stat -c %i " + ENGINE + "/pgraft.jsa"), "no archive for the new runtime");

@@ -141,7 +141,7 @@ final class PackageUpgradeTest extends PackageFixture {
         String build = Path.of("tests/newer/package").toAbsolutePath().toString();
         List<String> lines =
                 Command.run(List.of(build), 1200).orFail(build).text().lines().toList();
-        Path next = Path.of(lines.get(lines.size() - 1));
+        Path next = Path.of(lines.getLast());
         machines = List.of(machine(network, "n1"), machine(network, "n2"), machine(network, "n3"));
         first = machines.get(0);
         for (GenericContainer<?> machine : machines) {

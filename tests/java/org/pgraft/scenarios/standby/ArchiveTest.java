@@ -201,7 +201,7 @@ final class ArchiveTest extends ClusterTest {
         names.addAll(completeFiles(cluster, 2));
         awaitArchived(cluster, names);
 
-        int timeline = Integer.parseInt(names.get(names.size() - 1).substring(0, 8), 16);
+        int timeline = Integer.parseInt(names.getLast().substring(0, 8), 16);
         List<String> histories = IntStream.rangeClosed(2, timeline)
                 .mapToObj(number -> String.format("%08X", number) + HISTORY)
                 .toList();

@@ -40,7 +40,7 @@ final class EventsTest extends ClusterTest {
 
         for (CompletableFuture<List<String>> node : received) {
             List<String> details = node.get();
-            assertEquals(after.name() + " leads in term " + term, details.get(details.size() - 1));
+            assertEquals(after.name() + " leads in term " + term, details.getLast());
         }
         assertEquals(
                 List.of(List.of("leader_lease_released", last(before, "leader_lease_acquired"))),

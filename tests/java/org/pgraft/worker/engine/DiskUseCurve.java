@@ -24,7 +24,7 @@ final class DiskUseCurve {
     private DiskUseCurve(List<Sample> samples, int entryBytes) {
         this.samples = samples;
         this.entryBytes = entryBytes;
-        this.mostWritten = samples.get(samples.size() - 1).entries() * (entryBytes / MEGA);
+        this.mostWritten = samples.getLast().entries() * (entryBytes / MEGA);
         this.mostKept = samples.stream()
                         .mapToLong(s -> Math.max(s.log(), Math.max(s.store(), s.snapshots())))
                         .max()

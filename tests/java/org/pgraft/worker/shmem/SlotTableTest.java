@@ -243,7 +243,7 @@ final class SlotTableTest {
             handled.add(copy);
             deadlines.add(deadline);
             responses.add(new CompletableFuture<>());
-            return responses.get(responses.size() - 1);
+            return responses.getLast();
         });
     }
 

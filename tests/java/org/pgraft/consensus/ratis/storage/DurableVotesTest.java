@@ -96,7 +96,7 @@ class DurableVotesTest {
         votes.watch(directory);
         Files.writeString(file, "term=3\nvotedFor=2\n");
         requestVote();
-        assertEquals("response", events.get(events.size() - 1));
+        assertEquals("response", events.getLast());
 
         Files.write(file, new byte[0]);
         events.clear();

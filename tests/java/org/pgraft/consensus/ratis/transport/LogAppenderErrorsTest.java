@@ -1,6 +1,7 @@
 package org.pgraft.consensus.ratis.transport;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.DataInputStream;
@@ -86,6 +87,9 @@ final class LogAppenderErrorsTest {
     private volatile long unreadableIndex = RaftLog.INVALID_LOG_INDEX;
     private volatile boolean needsSnapshot;
 
+    /** The entries before this one were purged. */
+    private volatile long startIndex;
+
     /** The leader sends a heartbeat after half of this time without a response. */
     private volatile int electionTimeoutMillis = 2 * HEARTBEAT_MILLIS;
 
@@ -149,9 +153,9 @@ final class LogAppenderErrorsTest {
     private RaftLog raftLog() {
         return Fake.of(RaftLog.class, (method, arguments) -> switch (method) {
             case "isOpened" -> true;
-            case "getStartIndex" -> 0L;
+            case "getStartIndex" -> startIndex;
             case "getNextIndex" -> (long) log.size();
-            case "getTermIndex" -> TermIndex.valueOf(1, (long) arguments[0]);
+            case "getTermIndex" -> (long) arguments[0] < startIndex ? null : TermIndex.valueOf(1, (long) arguments[0]);
             case "getLastCommittedIndex" -> RaftLog.INVALID_LOG_INDEX;
             case "get" -> read((long) arguments[0]);
             default -> throw new UnsupportedOperationException(method);
@@ -208,7 +212,7 @@ final class LogAppenderErrorsTest {
             case "getMatchIndex" -> matchIndex.get();
             case "updateMatchIndex" ->
                 (long) arguments[0] > matchIndex.getAndAccumulate((long) arguments[0], Math::max);
-            case "getSnapshotIndex" -> 0L;
+            case "getSnapshotIndex" -> Math.max(startIndex - 1, 0);
             case "hasAttemptedToInstallSnapshot" -> false;
             case "getErrorState" -> Fake.of(FollowerInfo.ErrorState.class, (called, none) -> 0);
             case "getLastRpcResponseTime" -> respondedAt;
@@ -367,5 +371,19 @@ final class LogAppenderErrorsTest {
         append();
         appender.notifyLogAppender();
         assertEquals(1, receive().firstIndex());
+    }
+
+    @Test
+    void when_the_leader_knows_no_entry_before_the_next_one_then_the_follower_gets_a_later_snapshot() throws Exception {
+        appender.stopAsync().get();
+        for (int i = 0; i < 4; i++) {
+            append();
+        }
+        startIndex = 2;
+
+        nextIndex.set(2);
+        assertTrue(appender.shouldInstallSnapshot(true));
+        nextIndex.set(3);
+        assertFalse(appender.shouldInstallSnapshot(true));
     }
 }

@@ -44,7 +44,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Override
     public Optional<Result> result() {
-        return Optional.of(results.getOrDefault(visited.get(visited.size() - 1), new Result("", "")));
+        return Optional.of(results.getOrDefault(visited.getLast(), new Result("", "")));
     }
 
     private void runFor(int seconds) {
