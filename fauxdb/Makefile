@@ -1,14 +1,12 @@
 # "make help" lists the targets.
 
 SHELL := /bin/bash
-MVN ?= mvn
+MVN ?= ../scripts/maven
 ifndef PG_CONFIG
 PG_CONFIG := $(shell ../scripts/find_pg_config)
 endif
 JAVA_HOME := $(shell ../scripts/find_java_home)
 export JAVA_HOME PG_CONFIG
-# Maven 3.8 would print escape sequences, also without colors.
-export MAVEN_OPTS += -Djansi.noreset=true
 MAVEN := $(MVN) --batch-mode --no-transfer-progress -Dstyle.color=never -Drevision=$(shell cat ../VERSION)
 
 prefix ?= /usr/local

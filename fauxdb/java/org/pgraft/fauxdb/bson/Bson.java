@@ -176,66 +176,58 @@ public final class Bson {
         if (writer.getBsonOutput().getSize() > 3 * MAX_SIZE) {
             throw Code.BSONObjectTooLarge.error("document is larger than " + MAX_SIZE + " bytes");
         }
-        if (value instanceof String string) {
-            writer.writeString(string);
-        } else if (value instanceof Integer number) {
-            writer.writeInt32(number);
-        } else if (value instanceof Long number) {
-            writer.writeInt64(number);
-        } else if (value instanceof Double number) {
-            writer.writeDouble(number);
-        } else if (value instanceof Raw raw) {
-            writer.pipe(new BsonBinaryReader(ByteBuffer.wrap(raw.bytes())));
-        } else if (value instanceof Document document) {
-            checkDepth(depth);
-            writer.writeStartDocument();
-            document.forEach((name, field) -> {
-                if (name.indexOf(0) >= 0) {
-                    throw Code.BadValue.error("field names must not contain the character NUL");
-                }
-                if (!(field instanceof Missing)) {
-                    writer.writeName(name);
-                    write(writer, field, depth + 1);
-                }
-            });
-            writer.writeEndDocument();
-        } else if (value instanceof Collection<?> list) {
-            checkDepth(depth);
-            writer.writeStartArray();
-            list.forEach(element -> write(writer, element, depth + 1));
-            writer.writeEndArray();
-        } else {
-            writeOther(writer, value);
+        switch (value) {
+            case null -> writer.writeNull();
+            case String string -> writer.writeString(string);
+            case Integer number -> writer.writeInt32(number);
+            case Long number -> writer.writeInt64(number);
+            case Double number -> writer.writeDouble(number);
+            case Raw raw -> writer.pipe(new BsonBinaryReader(ByteBuffer.wrap(raw.bytes())));
+            case Document document -> {
+                checkDepth(depth);
+                writer.writeStartDocument();
+                document.forEach((name, field) -> {
+                    if (name.indexOf(0) >= 0) {
+                        throw Code.BadValue.error("field names must not contain the character NUL");
+                    }
+                    if (!(field instanceof Missing)) {
+                        writer.writeName(name);
+                        write(writer, field, depth + 1);
+                    }
+                });
+                writer.writeEndDocument();
+            }
+            case Collection<?> list -> {
+                checkDepth(depth);
+                writer.writeStartArray();
+                list.forEach(element -> write(writer, element, depth + 1));
+                writer.writeEndArray();
+            }
+            default -> writeOther(writer, value);
         }
     }
 
     private static void writeOther(BsonBinaryWriter writer, Object value) {
-        if (value == null || value instanceof Missing) {
-            writer.writeNull();
-        } else if (value instanceof Boolean flag) {
-            writer.writeBoolean(flag);
-        } else if (value instanceof ObjectId id) {
-            writer.writeObjectId(new org.bson.types.ObjectId(id.toByteArray()));
-        } else if (value instanceof Instant time) {
-            writer.writeDateTime(time.toEpochMilli());
-        } else if (value instanceof BsonTimestamp timestamp) {
-            writer.writeTimestamp(new org.bson.BsonTimestamp(timestamp.getValue()));
-        } else if (value instanceof Decimal128 decimal) {
-            writer.writeDecimal128(
-                    org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow()));
-        } else if (value instanceof BsonRegularExpression regex) {
-            writer.writeRegularExpression(new org.bson.BsonRegularExpression(regex.getPattern(), regex.getOptions()));
-        } else if (value instanceof BsonJavaScript script) {
-            writer.writeJavaScript(script.getCode());
-        } else if (value instanceof MinKey) {
-            writer.writeMinKey();
-        } else if (value instanceof MaxKey) {
-            writer.writeMaxKey();
-        } else {
-            OTHER_TYPES.encode(
-                    writer,
-                    value instanceof BsonValue other ? other : asBinary(value),
-                    EncoderContext.builder().build());
+        switch (value) {
+            case Missing _ -> writer.writeNull();
+            case Boolean flag -> writer.writeBoolean(flag);
+            case ObjectId id -> writer.writeObjectId(new org.bson.types.ObjectId(id.toByteArray()));
+            case Instant time -> writer.writeDateTime(time.toEpochMilli());
+            case BsonTimestamp timestamp -> writer.writeTimestamp(new org.bson.BsonTimestamp(timestamp.getValue()));
+            case Decimal128 decimal ->
+                writer.writeDecimal128(
+                        org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow()));
+            case BsonRegularExpression regex ->
+                writer.writeRegularExpression(
+                        new org.bson.BsonRegularExpression(regex.getPattern(), regex.getOptions()));
+            case BsonJavaScript script -> writer.writeJavaScript(script.getCode());
+            case MinKey _ -> writer.writeMinKey();
+            case MaxKey _ -> writer.writeMaxKey();
+            default ->
+                OTHER_TYPES.encode(
+                        writer,
+                        value instanceof BsonValue other ? other : asBinary(value),
+                        EncoderContext.builder().build());
         }
     }
 

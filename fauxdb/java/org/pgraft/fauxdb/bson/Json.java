@@ -104,7 +104,7 @@ public final class Json {
             case DOCUMENT -> {
                 json.writeStartObject();
                 for (Map.Entry<String, Object> field : ((Document) value).entrySet()) {
-                    if (field.getValue() != Values.MISSING) {
+                    if (!Values.isMissing(field.getValue())) {
                         json.writeFieldName(name(field.getKey()));
                         write(json, field.getValue(), depth + 1);
                     }

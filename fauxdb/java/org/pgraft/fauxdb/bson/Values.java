@@ -53,6 +53,10 @@ public final class Values {
 
     private Values() {}
 
+    public static boolean isMissing(Object value) {
+        return value instanceof Missing;
+    }
+
     public static Rank rank(Object value) {
         if (value instanceof String || value instanceof BsonSymbol) {
             return Rank.STRING;
@@ -139,17 +143,15 @@ public final class Values {
 
     /** The text of a value with the rank STRING or CODE. */
     public static String text(Object value) {
-        if (value instanceof String string) {
-            return string;
-        } else if (value instanceof BsonSymbol symbol) {
-            return symbol.getSymbol();
-        } else if (value instanceof BsonJavaScript script) {
-            return script.getCode();
-        } else if (value instanceof BsonJavaScriptWithScope script) {
-            return script.getCode();
-        }
-        return ((BsonValue) value).asDBPointer().getNamespace() + "."
-                + ((BsonValue) value).asDBPointer().getId();
+        return switch (value) {
+            case String string -> string;
+            case BsonSymbol symbol -> symbol.getSymbol();
+            case BsonJavaScript script -> script.getCode();
+            case BsonJavaScriptWithScope script -> script.getCode();
+            default ->
+                ((BsonValue) value).asDBPointer().getNamespace() + "."
+                        + ((BsonValue) value).asDBPointer().getId();
+        };
     }
 
     /**
@@ -200,7 +202,9 @@ public final class Values {
         BigDecimal second = decimal(b);
         if (first == null || second == null) {
             // A finite decimal can be too large for a double.
-            return (int) Math.signum(x) * Boolean.compare(first == null, second == null);
+            return x < 0
+                    ? Boolean.compare(second == null, first == null)
+                    : Boolean.compare(first == null, second == null);
         }
         return first.compareTo(second);
     }

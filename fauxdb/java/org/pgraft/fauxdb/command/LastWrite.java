@@ -24,7 +24,7 @@ record LastWrite(String command, Object count, Document upserted, Document error
     }
 
     private static Document last(Object entries) {
-        return entries instanceof List<?> list ? (Document) list.get(list.size() - 1) : null;
+        return entries instanceof List<?> list ? (Document) list.getLast() : null;
     }
 
     static Document report(Call call) {

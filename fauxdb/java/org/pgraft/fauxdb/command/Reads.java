@@ -138,7 +138,7 @@ final class Reads {
     static boolean hasOutput(Request request) {
         return request.body().get("pipeline") instanceof List<?> stages
                 && !stages.isEmpty()
-                && Output.isOutput(stages.get(stages.size() - 1));
+                && Output.isOutput(stages.getLast());
     }
 
     /** The stages that read. */
@@ -192,7 +192,7 @@ final class Reads {
         try (documents) {
             List<Object> stages = call.fields().list("pipeline");
             Output.write(
-                    Reshaping.stage(stages.get(stages.size() - 1)),
+                    Reshaping.stage(stages.getLast()),
                     documents,
                     !call.fields().flag("bypassDocumentValidation", false),
                     context);

@@ -119,17 +119,16 @@ final class Conversions {
     }
 
     private static Object string(Object value) {
-        if (value instanceof Instant) {
-            return Dates.format(new Fields("$toString", new Document("date", value)));
-        } else if (value instanceof ObjectId id) {
-            return id.getHexData();
-        } else if (value instanceof Decimal128 decimal) {
-            return org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow())
-                    .toString();
-        } else if (value instanceof Double real && Double.isFinite(real)) {
-            return text(real, MathContext.UNLIMITED, 16);
-        }
-        return value instanceof Number || value instanceof Boolean ? value.toString() : fail();
+        return switch (value) {
+            case Instant _ -> Dates.format(new Fields("$toString", new Document("date", value)));
+            case ObjectId id -> id.getHexData();
+            case Decimal128 decimal ->
+                org.bson.types.Decimal128.fromIEEE754BIDEncoding(decimal.getHigh(), decimal.getLow())
+                        .toString();
+            case Double real when Double.isFinite(real) -> text(real, MathContext.UNLIMITED, 16);
+            case Number _, Boolean _ -> value.toString();
+            case null, default -> fail();
+        };
     }
 
     /** A finite double as C prints it with %g. From so many digits before the point, it has an exponent. */

@@ -67,15 +67,15 @@ final class Dates {
     private Dates() {}
 
     static Instant instant(Object value) {
-        if (value instanceof Instant instant) {
-            return instant;
-        } else if (value instanceof ObjectId id) {
-            return Instant.ofEpochSecond(
-                    Integer.toUnsignedLong(ByteBuffer.wrap(id.toByteArray()).getInt()));
-        } else if (value instanceof BsonTimestamp timestamp) {
-            return Instant.ofEpochSecond(timestamp.getValue() >>> 32);
-        }
-        throw Code.TypeMismatch.error("can't convert from BSON type " + Values.type(value) + " to Date");
+        return switch (value) {
+            case Instant instant -> instant;
+            case ObjectId id ->
+                Instant.ofEpochSecond(
+                        Integer.toUnsignedLong(ByteBuffer.wrap(id.toByteArray()).getInt()));
+            case BsonTimestamp timestamp -> Instant.ofEpochSecond(timestamp.getValue() >>> 32);
+            case null, default ->
+                throw Code.TypeMismatch.error("can't convert from BSON type " + Values.type(value) + " to Date");
+        };
     }
 
     /** The argument "timezone"; null if it is null. */

@@ -25,7 +25,7 @@ final class DocumentFields {
             throw new MongoServerError(4161105, "the input of " + arguments.context() + " must be an object");
         }
         Document result = new Document(input).append(name, arguments.document().getOrMissing("value"));
-        result.values().removeIf(value -> value == Values.MISSING);
+        result.values().removeIf(Values::isMissing);
         return result;
     }
 }

@@ -382,7 +382,7 @@ public final class Operators {
     /** In expressions, a missing value is less than null. */
     private static int compare(Object a, Object b) {
         int order = Values.compare(a, b);
-        return order != 0 ? order : Boolean.compare(b == Values.MISSING, a == Values.MISSING);
+        return order != 0 ? order : Boolean.compare(Values.isMissing(b), Values.isMissing(a));
     }
 
     private static Set<Object> sorted(List<?> values) {

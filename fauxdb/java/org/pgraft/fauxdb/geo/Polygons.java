@@ -20,7 +20,7 @@ final class Polygons {
         Path2D area = new Path2D.Double(Path2D.WIND_EVEN_ODD);
         List<Line2D> edges = new ArrayList<>();
         for (List<Point> ring : rings) {
-            Point from = ring.get(ring.size() - 1);
+            Point from = ring.getLast();
             area.moveTo(from.x(), from.y());
             for (Point to : ring) {
                 area.lineTo(to.x(), to.y());

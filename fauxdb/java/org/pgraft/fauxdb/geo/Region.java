@@ -81,7 +81,7 @@ public record Region(Box bounds, Predicate<Point> shape) {
 
     private static List<Point> ring(Object coordinates) {
         List<Point> ring = points(coordinates, 4).stream().map(Point::onSphere).toList();
-        if (ring.get(0).distance(ring.get(ring.size() - 1), false) > 0) {
+        if (ring.getFirst().distance(ring.getLast(), false) > 0) {
             throw Code.BadValue.error("Loop is not closed, first vertex does not equal last vertex");
         }
         return ring;

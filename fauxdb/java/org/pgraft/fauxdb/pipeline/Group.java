@@ -127,7 +127,7 @@ final class Group implements Pipeline.Stage {
         if (fields.document().containsKey("default")) {
             if (bounds.size() > 1
                     && Values.compare(fields.get("default"), bounds.get(0)) >= 0
-                    && Values.compare(fields.get("default"), bounds.get(bounds.size() - 1)) < 0) {
+                    && Values.compare(fields.get("default"), bounds.getLast()) < 0) {
                 throw Code.BadValue.error("the default of $bucket must be outside its boundaries");
             }
             choice.put("default", new Document("$literal", fields.get("default")));
@@ -237,10 +237,10 @@ final class Group implements Pipeline.Stage {
     }
 
     private Document result(Object key, List<State> states) {
-        Document result = showId ? new Document("_id", key == Values.MISSING ? null : key) : new Document();
+        Document result = showId ? new Document("_id", Values.isMissing(key) ? null : key) : new Document();
         for (int i = 0; i < outputs.size(); i++) {
             Object value = states.get(i).result.get();
-            result.put(outputs.get(i).name, value == Values.MISSING ? null : value);
+            result.put(outputs.get(i).name, Values.isMissing(value) ? null : value);
         }
         return result;
     }
@@ -264,7 +264,7 @@ final class Group implements Pipeline.Stage {
                         ? new ArrayList<>()
                         : new TreeSet<>(context.variables().collation());
                 Consumer<Object> add = value -> {
-                    if (value != Values.MISSING && values.add(value)) {
+                    if (!Values.isMissing(value) && values.add(value)) {
                         memory.keep(value);
                     }
                 };

@@ -89,7 +89,7 @@ public final class Output {
                     }
                     return FilterParser.in(
                             path,
-                            path.get(document) == Values.MISSING
+                            Values.isMissing(path.get(document))
                                     ? List.of()
                                     : Collections.singletonList(path.get(document)));
                 })

@@ -132,7 +132,7 @@ final class Stages {
         if (value instanceof List<?> list) {
             return list.stream()
                     .map(element -> redact(element, decision))
-                    .filter(element -> element != Values.MISSING)
+                    .filter(element -> !Values.isMissing(element))
                     .toList();
         }
         if (!(value instanceof Document document)) {
@@ -144,7 +144,7 @@ final class Stages {
             case "$$DESCEND" -> {
                 Document result = new Document();
                 document.forEach((name, field) -> result.put(name, redact(field, decision)));
-                result.values().removeIf(field -> field == Values.MISSING);
+                result.values().removeIf(Values::isMissing);
                 yield result;
             }
             default ->

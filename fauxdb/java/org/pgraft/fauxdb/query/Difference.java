@@ -53,7 +53,7 @@ public final class Difference {
         Document updated = new Document();
         List<String> removed = new ArrayList<>();
         for (Entry entry : entries) {
-            if (entry.value == Values.MISSING) {
+            if (Values.isMissing(entry.value)) {
                 removed.add(entry.path.text());
             } else {
                 updated.put(entry.path.text(), entry.value);
@@ -74,6 +74,7 @@ public final class Difference {
     }
 
     /** Unlike in a filter, 1 and 1.0 differ. */
+    @SuppressWarnings("ReferenceEquality") // the same object needs no encoding
     private static boolean isIdentical(Object a, Object b) {
         return a == b || Arrays.equals(Bson.encode(new Document("", a)), Bson.encode(new Document("", b)));
     }

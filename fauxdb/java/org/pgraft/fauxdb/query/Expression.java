@@ -121,7 +121,7 @@ public final class Expression {
             return (root, variables) -> {
                 Document result = new Document();
                 fields.forEach((name, field) -> result.put(name, field.evaluate(root, variables)));
-                result.values().removeIf(value -> value == Values.MISSING);
+                result.values().removeIf(Values::isMissing);
                 return result;
             };
         }
@@ -139,7 +139,7 @@ public final class Expression {
     }
 
     private static Object orNull(Object value) {
-        return value == Values.MISSING ? null : value;
+        return Values.isMissing(value) ? null : value;
     }
 
     /** The variable of a reference such as {@code $a.b} or {@code $$v.b}, and then the names of its fields. */
@@ -169,7 +169,7 @@ public final class Expression {
         if (value instanceof List<?> list) {
             List<Object> values =
                     map(list, element -> element instanceof Document ? follow(element, steps, step) : Values.MISSING);
-            values.removeIf(element -> element == Values.MISSING);
+            values.removeIf(Values::isMissing);
             return values;
         }
         return value instanceof Document document

@@ -222,7 +222,7 @@ public sealed interface Filter {
 
         @Override
         public boolean accepts(Object value) {
-            return value != Values.MISSING;
+            return !Values.isMissing(value);
         }
     }
 

@@ -105,7 +105,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     /** Changes the document at a path without positional operators. */
     void apply(Document document, Path target) {
         Object old = target.get(document);
-        if (old == Values.MISSING) {
+        if (Values.isMissing(old)) {
             if (!operator.equals("$unset")) {
                 checkViable(document, target);
             }
@@ -118,7 +118,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         switch (operator) {
             case "$set", "$setOnInsert" -> set(document, target, value);
             case "$min", "$max" -> {
-                if (old == Values.MISSING
+                if (Values.isMissing(old)
                         || Integer.signum(variables.collation().compare(value, old))
                                 == (operator.equals("$min") ? -1 : 1)) {
                     set(document, target, value);
@@ -156,9 +156,9 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
                 set(
                         document,
                         target,
-                        old == Values.MISSING && operator.equals("$inc")
+                        Values.isMissing(old) && operator.equals("$inc")
                                 ? value
-                                : calculate(old == Values.MISSING ? 0 : old, target));
+                                : calculate(Values.isMissing(old) ? 0 : old, target));
             case "$push" -> set(document, target, Push.apply(array(old, target), value));
             case "$pop" -> {
                 // The library has another error for a field that is not an array.
@@ -195,7 +195,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
         for (int length = 1; length < path.steps().size(); length++) {
             Object parent = path.prefix(length).get(document);
             int position = Path.position(path.steps().get(length));
-            if (parent instanceof List ? position < 0 : parent != Values.MISSING && !(parent instanceof Document)) {
+            if (parent instanceof List ? position < 0 : !Values.isMissing(parent) && !(parent instanceof Document)) {
                 throw Code.PathNotViable.error(
                         "Cannot create field '" + path.steps().get(length) + "' in element "
                                 + new Document(path.steps().get(length - 1), parent).toString(true));
@@ -207,7 +207,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     }
 
     private List<Object> array(Object old, Path target) {
-        if (old != Values.MISSING && !(old instanceof List)) {
+        if (!Values.isMissing(old) && !(old instanceof List)) {
             throw (operator.equals("$pop") ? Code.TypeMismatch : Code.BadValue)
                     .error("Cannot apply " + operator + " to non-array field. The field '" + target
                             + "' must be an array but is of type " + Values.type(old));
@@ -245,7 +245,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     }
 
     private Object bit(Object old) {
-        Object result = old == Values.MISSING ? Integer.valueOf(0) : old;
+        Object result = Values.isMissing(old) ? Integer.valueOf(0) : old;
         for (Map.Entry<String, Object> step : ((Document) operand).entrySet()) {
             if (!isInteger(result)) {
                 throw Code.BadValue.error("$bit needs integers");

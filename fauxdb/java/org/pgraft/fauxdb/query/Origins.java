@@ -76,25 +76,30 @@ public final class Origins {
 
     /** Null if nothing follows from the filter. */
     public Moved before(Filter filter) {
-        if (filter instanceof Filter.And and) {
-            return all(and.parts());
-        } else if (filter instanceof Filter.Or or) {
-            Moved parts = all(or.parts());
-            List<Filter> moved = parts == null ? List.of() : ((Filter.And) parts.filter).parts();
-            return moved.size() < or.parts().size() ? null : new Moved(new Filter.Or(moved), parts.exact);
-        } else if (filter instanceof Filter.Not not) {
-            Moved part = before(not.part());
-            return part != null && part.exact ? new Moved(new Filter.Not(part.filter), true) : null;
-        } else if (filter instanceof Filter.Expr expr) {
-            Set<String> fields = Expression.fields(expr.source());
-            return fields != null && fields.stream().allMatch(this::keeps) ? new Moved(filter, true) : null;
-        } else if (filter instanceof Filter.Beyond beyond) {
-            Origin origin = origins.apply(beyond.path());
-            return origin != null && origin.exact
-                    ? new Moved(new Filter.Beyond(origin.path, beyond.greater(), beyond.bound()), true)
-                    : null;
-        }
-        return filter instanceof Filter.Leaf leaf ? leaf(leaf) : null;
+        return switch (filter) {
+            case Filter.And and -> all(and.parts());
+            case Filter.Or or -> {
+                Moved parts = all(or.parts());
+                List<Filter> moved = parts == null ? List.of() : ((Filter.And) parts.filter).parts();
+                yield moved.size() < or.parts().size() ? null : new Moved(new Filter.Or(moved), parts.exact);
+            }
+            case Filter.Not not -> {
+                Moved part = before(not.part());
+                yield part != null && part.exact ? new Moved(new Filter.Not(part.filter), true) : null;
+            }
+            case Filter.Expr expr -> {
+                Set<String> fields = Expression.fields(expr.source());
+                yield fields != null && fields.stream().allMatch(this::keeps) ? new Moved(filter, true) : null;
+            }
+            case Filter.Beyond beyond -> {
+                Origin origin = origins.apply(beyond.path());
+                yield origin != null && origin.exact
+                        ? new Moved(new Filter.Beyond(origin.path, beyond.greater(), beyond.bound()), true)
+                        : null;
+            }
+            case Filter.Leaf leaf -> leaf(leaf);
+            default -> null;
+        };
     }
 
     /** The conjunction of those filters from which something follows. */

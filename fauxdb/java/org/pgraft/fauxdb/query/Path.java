@@ -110,7 +110,7 @@ public record Path(List<String> steps) {
             values.addAll(
                     value instanceof List<?> list
                             ? list
-                            : value == Values.MISSING ? List.of() : Collections.singletonList(value));
+                            : Values.isMissing(value) ? List.of() : Collections.singletonList(value));
             return false;
         });
         return values;
@@ -123,7 +123,7 @@ public record Path(List<String> steps) {
             values.add(value);
             return false;
         });
-        values.removeIf(value -> value == Values.MISSING);
+        values.removeIf(Values::isMissing);
         return values;
     }
 

@@ -127,7 +127,7 @@ final class Positions {
                     steps.set(i, Integer.toString(position));
                     paths.addAll(resolve(new Path(steps), document));
                 }
-                return paths;
+                return List.copyOf(paths);
             }
         }
         return List.of(path);
@@ -144,7 +144,7 @@ final class Positions {
         Object value = array.get(document);
         if (!(value instanceof List<?> list)) {
             throw Code.BadValue.error(
-                    value == Values.MISSING
+                    Values.isMissing(value)
                             ? "The path '" + array + "' must exist in the document in order to apply array updates."
                             : "Cannot apply array updates to non-array element " + array);
         }
@@ -155,6 +155,6 @@ final class Positions {
                 positions.add(i);
             }
         }
-        return positions;
+        return List.copyOf(positions);
     }
 }

@@ -244,7 +244,7 @@ public final class Projection implements UnaryOperator<Document> {
                 result.put(name, apply(rule, new Document(), whole));
             }
         });
-        result.values().removeIf(value -> value == Values.MISSING);
+        result.values().removeIf(Values::isMissing);
         return result;
     }
 
@@ -252,7 +252,7 @@ public final class Projection implements UnaryOperator<Document> {
         if (value instanceof List<?> list) {
             List<Object> elements = new ArrayList<>();
             list.forEach(element -> elements.add(descend(rule, element, whole)));
-            elements.removeIf(element -> element == Values.MISSING);
+            elements.removeIf(Values::isMissing);
             return elements;
         }
         if (value instanceof Document || rule.computes()) {

@@ -47,7 +47,7 @@ final class Push {
             throw Code.BadValue.error("The value for " + name + " must be an integer value but was given type: "
                     + Values.type(clauses.get(name)));
         }
-        return (int) Math.max(-size, Math.min(number, size));
+        return Math.clamp(number, -size, size);
     }
 
     /** Unlike the sort of a query, this compares arrays as a whole. */
@@ -55,7 +55,7 @@ final class Push {
         if (!(sort instanceof Document fields) || fields.isEmpty()) {
             return direction(sort);
         }
-        Comparator<Object> order = (unused, unusedToo) -> 0;
+        Comparator<Object> order = (_, _) -> 0;
         for (Map.Entry<String, Object> field : fields.entrySet()) {
             Path path = Path.of(field.getKey());
             if (path.steps().contains("")) {

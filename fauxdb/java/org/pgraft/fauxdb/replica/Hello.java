@@ -35,7 +35,7 @@ public final class Hello {
                 && request.get("topologyVersion") instanceof Document known
                 && process.equals(known.get("processId"))
                 && known.get("counter") instanceof Number counter) {
-            return monitor.awaitChange(counter.longValue(), Math.max(10, Math.min(millis.longValue(), 60_000)));
+            return monitor.awaitChange(counter.longValue(), Math.clamp(millis.longValue(), 10, 60_000));
         }
         return CompletableFuture.completedFuture(null);
     }

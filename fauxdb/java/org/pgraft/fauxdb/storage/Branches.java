@@ -145,7 +145,7 @@ final class Branches {
                             .toList();
                     excluded = Sql.concat(excluded, " AND (", Sql.join(" OR ", found), ") IS NOT TRUE");
                 }
-                return parts;
+                return List.copyOf(parts);
             }
         }
         return List.of(this);

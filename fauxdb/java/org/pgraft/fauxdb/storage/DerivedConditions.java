@@ -51,27 +51,29 @@ record DerivedConditions(Definition collection, Sort sort) {
     }
 
     private Filter addTo(Filter filter) {
-        if (filter instanceof Filter.And and) {
-            return new Filter.And(and.parts().stream().map(this::addTo).toList());
-        } else if (filter instanceof Filter.Or or) {
-            LongFilters rewriter = new LongFilters(collection);
-            List<Filter> alternatives =
-                    rewriter.merge(or.parts().stream().map(this::addTo).toList());
-            return alternatives.size() == 1
-                    ? alternatives.get(0)
-                    : with(
-                            new Filter.Or(alternatives.stream()
-                                    .map(rewriter::limitSearches)
-                                    .toList()),
-                            common(alternatives));
-        } else if (filter instanceof Filter.ElemMatch match) {
-            return with(
-                    match,
-                    ofElement(match, match.path()).stream().map(this::addTo).toList());
-        } else if (filter instanceof Filter.Matches matches && !ranges(matches).isEmpty()) {
-            return with(matches, List.of(new Filter.Or(ranges(matches))));
-        }
-        return filter;
+        return switch (filter) {
+            case Filter.And and ->
+                new Filter.And(and.parts().stream().map(this::addTo).toList());
+            case Filter.Or or -> {
+                LongFilters rewriter = new LongFilters(collection);
+                List<Filter> alternatives =
+                        rewriter.merge(or.parts().stream().map(this::addTo).toList());
+                yield alternatives.size() == 1
+                        ? alternatives.get(0)
+                        : with(
+                                new Filter.Or(alternatives.stream()
+                                        .map(rewriter::limitSearches)
+                                        .toList()),
+                                common(alternatives));
+            }
+            case Filter.ElemMatch match ->
+                with(
+                        match,
+                        ofElement(match, match.path()).stream().map(this::addTo).toList());
+            case Filter.Matches matches
+            when !ranges(matches).isEmpty() -> with(matches, List.of(new Filter.Or(ranges(matches))));
+            default -> filter;
+        };
     }
 
     /** The strings with each prefix of a regular expression, and the expression as a value; empty without a prefix. */
@@ -169,7 +171,7 @@ record DerivedConditions(Definition collection, Sort sort) {
                 derived.addAll(hulls(path, alternatives));
             }
         }
-        return derived;
+        return List.copyOf(derived);
     }
 
     /** For each alternative, its conditions on the field. */

@@ -34,7 +34,7 @@ public final class DuplicateKey extends MongoServerError {
         index.keys()
                 .forEach(key -> values.put(
                         key.path().toString(),
-                        key.path().get(document) == Values.MISSING
+                        Values.isMissing(key.path().get(document))
                                 ? null
                                 : key.path().get(document)));
         return new DuplicateKey(namespace, index, values);

@@ -58,19 +58,20 @@ final class ElementCheck {
     }
 
     private static String element(Filter.Leaf leaf) {
-        if (leaf instanceof Filter.In in) {
-            return join(" || ", in.values().stream().map(value -> comparison("==", value)));
-        } else if (leaf instanceof Filter.Range range) {
-            return comparison((range.greater() ? ">" : "<") + (range.inclusive() ? "=" : ""), range.bound());
-        } else if (leaf instanceof Filter.Between range) {
-            return join(" && ", Stream.of(range.low(), range.high()).map(ElementCheck::element));
-        } else if (leaf instanceof Filter.Matches matches) {
-            String starts = join(
-                    " || ",
-                    matches.regex().prefixes().stream().map(start -> "@ starts with " + quote(Json.escape(start))));
-            return starts == null ? null : starts + " || exists(@.\"$regularExpression\")";
-        }
-        return null;
+        return switch (leaf) {
+            case Filter.In in -> join(" || ", in.values().stream().map(value -> comparison("==", value)));
+            case Filter.Range range ->
+                comparison((range.greater() ? ">" : "<") + (range.inclusive() ? "=" : ""), range.bound());
+            case Filter.Between range ->
+                join(" && ", Stream.of(range.low(), range.high()).map(ElementCheck::element));
+            case Filter.Matches matches -> {
+                String starts = join(
+                        " || ",
+                        matches.regex().prefixes().stream().map(start -> "@ starts with " + quote(Json.escape(start))));
+                yield starts == null ? null : starts + " || exists(@.\"$regularExpression\")";
+            }
+            default -> null;
+        };
     }
 
     private static String join(String operator, Stream<String> parts) {

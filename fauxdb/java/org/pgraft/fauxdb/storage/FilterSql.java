@@ -64,35 +64,32 @@ record FilterSql(Map<Path, Shape> shapes, Definition collection, boolean showsVa
     }
 
     Condition translate(Filter filter) {
-        if (filter instanceof Filter.And and) {
-            return and(and.parts());
-        } else if (filter instanceof Filter.Or or) {
-            return or(or);
-        } else if (filter instanceof Filter.Not not && not.part() instanceof Filter.Exists exists) {
-            return new Condition(missing(new FieldSql(exists.path())), true);
-        } else if (filter instanceof Filter.Not not) {
-            Condition part = withoutIndexes().translate(not.part());
-            return part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
-        } else if (filter instanceof Filter.In in) {
-            return in(new FieldSql(in.path()), in.values());
-        } else if (filter instanceof Filter.Range range) {
-            return range(range);
-        } else if (filter instanceof Filter.Exists exists) {
-            FieldSql field = new FieldSql(exists.path());
-            return new Condition(
-                    byShape(
-                            field,
-                            () -> Sql.of(field.value() + " IS NOT NULL"),
-                            () -> Sql.of(field.countInArrays() + " > 0")),
-                    true);
-        } else if (filter instanceof Filter.Between between) {
-            return new Condition(between(between), false);
-        } else if (filter instanceof Filter.Collated collated && collection != null) {
-            return collated(collated);
-        } else if (filter instanceof Filter.Beyond beyond && isOrdered(beyond.bound())) {
-            return beyond(beyond);
-        }
-        return UNKNOWN;
+        return switch (filter) {
+            case Filter.And and -> and(and.parts());
+            case Filter.Or or -> or(or);
+            case Filter.Not not
+            when not.part() instanceof Filter.Exists exists ->
+                new Condition(missing(new FieldSql(exists.path())), true);
+            case Filter.Not not -> {
+                Condition part = withoutIndexes().translate(not.part());
+                yield part.exact ? new Condition(Sql.concat("(", part.sql, ") IS NOT TRUE"), true) : UNKNOWN;
+            }
+            case Filter.In in -> in(new FieldSql(in.path()), in.values());
+            case Filter.Range range -> range(range);
+            case Filter.Exists exists -> {
+                FieldSql field = new FieldSql(exists.path());
+                yield new Condition(
+                        byShape(
+                                field,
+                                () -> Sql.of(field.value() + " IS NOT NULL"),
+                                () -> Sql.of(field.countInArrays() + " > 0")),
+                        true);
+            }
+            case Filter.Between between -> new Condition(between(between), false);
+            case Filter.Collated collated when collection != null -> collated(collated);
+            case Filter.Beyond beyond when isOrdered(beyond.bound()) -> beyond(beyond);
+            default -> UNKNOWN;
+        };
     }
 
     /** The two bounds of a range must be next to each other, or an index would use only one of them. */

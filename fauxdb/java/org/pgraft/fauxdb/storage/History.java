@@ -111,7 +111,7 @@ public final class History {
                         row.getString(2),
                         row.getBytes(7),
                         row.getString(8) == null ? null : new Scope(row.getString(8), row.getString(9))));
-        Change last = rows.get(rows.size() - 1);
+        Change last = rows.getLast();
         return new Page(rows.subList(0, rows.size() - 1), last.position, last.operation.equals("more"));
     }
 

@@ -29,6 +29,7 @@ public final class Postgres {
     private final Accounts accounts;
 
     /** The running tasks that users have caused, with their names. The result false terminates a task. */
+    @SuppressWarnings("UndefinedEquals") // a CompletableFuture equals only itself
     private final Map<CompletableFuture<Boolean>, String> tasks = new ConcurrentHashMap<>();
 
     private volatile Pools pools;

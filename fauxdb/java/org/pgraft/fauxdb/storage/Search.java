@@ -85,25 +85,27 @@ final class Search implements QuerySql {
 
     /** Translates a part of the filter. It is required if each result must match it. */
     private FilterSql.Condition translate(Filter filter, boolean required) {
-        if (filter instanceof Filter.Ranked search) {
-            return new FilterSql.Condition(rank(search, required), true);
-        } else if (filter instanceof Filter.Within within) {
-            Sql box = Sql.of("?::text", within.region().bounds().text());
-            return new FilterSql.Condition(
-                    GeoIndex.all(collection)
-                            .filter(geo -> geo.path().equals(within.path()) && !geo.isPartial())
-                            .map(geo -> geo.overlaps(box))
-                            .findFirst()
-                            .orElse(Sql.TRUE),
-                    false);
-        } else if (filter instanceof Filter.Range after && Metadata.at(after.path()) == Metadata.POSITION) {
-            return new FilterSql.Condition(Sql.of(Capped.POSITION + " > ?", after.bound()), true);
-        } else if (filter instanceof Filter.And and && !and.parts().isEmpty()) {
-            return combine(and.parts(), " AND ", required);
-        } else if (filter instanceof Filter.Or or && searches(collection, or)) {
-            return combine(or.parts(), " OR ", required && or.parts().size() == 1);
-        }
-        return new FilterSql(Map.of(), collection).translate(filter.refuseSearch("$nor or $not"));
+        return switch (filter) {
+            case Filter.Ranked search -> new FilterSql.Condition(rank(search, required), true);
+            case Filter.Within within -> {
+                Sql box = Sql.of("?::text", within.region().bounds().text());
+                yield new FilterSql.Condition(
+                        GeoIndex.all(collection)
+                                .filter(geo -> geo.path().equals(within.path()) && !geo.isPartial())
+                                .map(geo -> geo.overlaps(box))
+                                .findFirst()
+                                .orElse(Sql.TRUE),
+                        false);
+            }
+            case Filter.Range after
+            when Metadata.at(after.path()) == Metadata.POSITION ->
+                new FilterSql.Condition(Sql.of(Capped.POSITION + " > ?", after.bound()), true);
+            case Filter.And and when !and.parts().isEmpty() -> combine(and.parts(), " AND ", required);
+            case Filter.Or or
+            when searches(collection, or) ->
+                combine(or.parts(), " OR ", required && or.parts().size() == 1);
+            default -> new FilterSql(Map.of(), collection).translate(filter.refuseSearch("$nor or $not"));
+        };
     }
 
     private Sql rank(Filter.Ranked search, boolean required) {

@@ -33,7 +33,7 @@ final class PackageTest {
     static void build() {
         List<String> lines = run("tests/package/build").lines().toList();
         machineImage = lines.get(lines.size() - 2);
-        fauxdbImage = lines.get(lines.size() - 1);
+        fauxdbImage = lines.getLast();
     }
 
     @Test

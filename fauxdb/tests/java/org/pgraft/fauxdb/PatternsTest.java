@@ -62,7 +62,7 @@ final class PatternsTest extends WithServer {
                 .toList();
 
         long compiling = cpuTime(() -> different.forEach(filter -> parse(filter).matches(document)));
-        long matching = cpuTime(() -> different.forEach(unused -> same.matches(document)));
+        long matching = cpuTime(() -> different.forEach(_ -> same.matches(document)));
 
         assertTrue(5 * matching < compiling, matching + " ns, and " + compiling + " ns with compilation");
     }

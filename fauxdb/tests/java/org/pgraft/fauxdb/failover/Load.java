@@ -38,8 +38,7 @@ final class Load implements AutoCloseable {
     private static final List<String> WORKERS = List.of("java1", "java2", "node1", "node2", "python1", "python2");
 
     private static final List<String> DRIVERS = List.of("java", "node", "python");
-    /** The last major version that runs with the Node.js of Debian 12. */
-    private static final String MONGOOSE = "8.19.2";
+    private static final String MONGOOSE = "9.15.1";
 
     /** While this file exists, the workers of all drivers pause after each round. */
     private static final Path SLOW = Path.of("target/slow-load");
