@@ -36,7 +36,7 @@ target/fauxdb.jar: Makefile pom.xml ../VERSION ../packaging/downloads.sha256 $(s
 # Java's optimizing compiler would take most of the CPU time of these short tests.
 check: export FAUXDB_JAVA_OPTIONS ?= -XX:TieredStopAtLevel=1
 check: all ## run the tests (TEST=Name)
-	@$(MAVEN) test -DargLine='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' \
+	@$(MAVEN) test -Dtest.options='-XX:TieredStopAtLevel=1 -XX:+UseSerialGC' \
 		$(if $(TEST),-Dtest='$(TEST)' -Dtest.excludedGroups=)
 
 long: all ## run the long tests

@@ -123,8 +123,9 @@ public final class Postgres {
                 tasks.put(finished, user);
                 finished.thenRun(() -> tasks.remove(finished));
             }
+            // Ending a task can block, and the common pool has only one thread on two processors.
             finished.completeOnTimeout(false, limit.toMillis(), TimeUnit.MILLISECONDS)
-                    .thenAcceptAsync(inTime -> endTask(connection, pid, inTime));
+                    .thenAcceptAsync(inTime -> endTask(connection, pid, inTime), Thread::startVirtualThread);
             return new Work(connection, null, () -> finished.complete(true));
         } catch (SQLException e) {
             throw new SqlFailure(e);
