@@ -83,10 +83,10 @@ final class CredentialsTest {
 
     @Test
     void when_a_file_cannot_be_read_then_the_message_contains_the_reason() throws Exception {
-        final Path below = member.certificate().resolve("key");
+        final Path tooLong = root.resolve("k".repeat(300));
         assertEquals(
-                "could not read file \"" + below + "\": Not a directory",
-                refused(new TestAuthority.Member(member.certificate(), below)).getMessage());
+                "could not read file \"" + tooLong + "\": File name too long",
+                refused(new TestAuthority.Member(member.certificate(), tooLong)).getMessage());
         assertEquals(
                 "could not read file \"" + root + "\": Is a directory",
                 refused(new TestAuthority.Member(root, member.key())).getMessage());
