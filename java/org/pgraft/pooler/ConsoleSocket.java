@@ -116,15 +116,16 @@ final class ConsoleSocket implements Closeable {
             final ByteBuffer header = receive(HEADER_BYTES);
             type = header.get();
             final ByteBuffer body = receive(header.getInt() - 4);
-            if (type == 'T') {
-                for (int left = body.getShort(); left > 0; left--) {
-                    columns.add(text(body));
-                    body.position(body.position() + COLUMN_BYTES);
+            switch (type) {
+                case 'T' -> {
+                    for (int left = body.getShort(); left > 0; left--) {
+                        columns.add(text(body));
+                        body.position(body.position() + COLUMN_BYTES);
+                    }
                 }
-            } else if (type == 'D') {
-                rows.add(row(body, columns));
-            } else if (type == 'E') {
-                error = errorText(body);
+                case 'D' -> rows.add(row(body, columns));
+                case 'E' -> error = errorText(body);
+                default -> {}
             }
         } while (type != 'Z');
         if (error != null) {

@@ -40,7 +40,7 @@ enum Markup {
                     .collect(Collectors.joining());
         }
 
-        /** A heading already begins a paragraph. */
+        // A heading already begins a paragraph.
         @Override
         String finish(String page) {
             return page.replaceAll("(?m)^(\\.S[HS] .*\n)\\.PP\n", "$1");

@@ -54,7 +54,7 @@ public final class ChangeResult {
         return new Answer(Verdict.ANSWERED, Responses.error(failure));
     }
 
-    /** Result of {@link RaftGroup#addVoter}; {@code failure} is null if the change was committed. */
+    /** Result of {@link RaftGroup#add}; {@code failure} is null if the change was committed. */
     public static Answer ofVoters(Throwable failure) {
         if (failure == null) {
             return done();

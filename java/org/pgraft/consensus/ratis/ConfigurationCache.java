@@ -50,6 +50,7 @@ final class ConfigurationCache {
         return known(configuration).learners();
     }
 
+    @SuppressWarnings("ReferenceEquality") // each message needs this, and equals() compares all members
     private Known known(RaftConfiguration configuration) {
         Known known = last;
         // Configurations are immutable.

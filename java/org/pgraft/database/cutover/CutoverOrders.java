@@ -186,8 +186,8 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                         .thenComparing(server -> !state.isSynchronous(server.node()))
                         .thenComparing(server -> server.replay().stall() != Stall.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE.reversed())
-                        .thenComparing(server -> -server.member().priority())
-                        .thenComparing(ServerReport::node))
+                        .thenComparingInt(server -> -server.member().priority())
+                        .thenComparingInt(ServerReport::node))
                 .map(ServerReport::node)
                 .toList();
     }
@@ -270,8 +270,8 @@ public record CutoverOrders(Rules rules, FailoverState state, Cluster cluster, I
                         && rules.mayLead(server.member().priority()))
                 .max(Comparator.comparing(
                                 (ServerReport server) -> server.serving().lacks(), Lacks.PREFERENCE)
-                        .thenComparing(server -> server.member().priority())
-                        .thenComparing(server -> -server.node()))
+                        .thenComparingInt(server -> server.member().priority())
+                        .thenComparingInt(server -> -server.node()))
                 .map(ServerReport::node)
                 .orElse(state.lastPrimary());
     }

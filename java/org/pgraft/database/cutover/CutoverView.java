@@ -43,6 +43,6 @@ public final class CutoverView {
                     .text("hint", finding.hint())
                     .text("code", finding.code().word()));
         }
-        return rows;
+        return List.copyOf(rows);
     }
 }

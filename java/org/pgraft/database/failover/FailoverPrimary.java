@@ -1,5 +1,6 @@
 package org.pgraft.database.failover;
 
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -266,7 +267,7 @@ final class FailoverPrimary {
         if (standbys.size() % 2 == 0) {
             leastReady(standbys, counted, own, seen).ifPresent(standbys::remove);
         }
-        return standbys;
+        return Collections.unmodifiableSet(standbys);
     }
 
     /**

@@ -54,7 +54,7 @@ public record Survivors(
                         .thenComparing(each -> !state.hasAbandoned(each.wal()))
                         .thenComparing(Survivor::wal)
                         .thenComparing(LOG)
-                        .thenComparing(each -> -each.node()))
+                        .thenComparingInt(each -> -each.node()))
                 .orElseThrow(() -> refused(
                         "no survivor can become the primary",
                         found.values().stream()

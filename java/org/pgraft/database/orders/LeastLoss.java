@@ -71,7 +71,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
         final boolean least = betterThan(target).isEmpty();
         return copies().filter(server -> server.node() != target.node() || !least)
                 .filter(LeastLoss::replays)
-                .min(Comparator.comparing(ServerReport::node))
+                .min(Comparator.comparingInt(ServerReport::node))
                 .map(server -> name(server) + " still replays its WAL")
                 .or(() -> least && isAsking(target)
                         ? Optional.of(name(target) + " is asking the WAL archive for later commits")
@@ -194,7 +194,7 @@ public record LeastLoss(Rules rules, FailoverState state, Cluster cluster, IntFu
                 .thenComparing(
                         server -> server.promotable() && server.member().site().mayLead())
                 .thenComparing(ServerReport::end)
-                .thenComparing(server -> -server.node());
+                .thenComparingInt(server -> -server.node());
     }
 
     private long counted(ServerReport server) {

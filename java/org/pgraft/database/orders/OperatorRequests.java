@@ -174,9 +174,9 @@ public record OperatorRequests(
                         .thenComparing(server -> server.slots()
                                 .hasCopiesOf(
                                         cluster.reports().get(state.primary()).slots()))
-                        .thenComparing(server -> server.member().priority())
+                        .thenComparingInt(server -> server.member().priority())
                         .thenComparing(ServerReport::end)
-                        .thenComparing(server -> -server.node()))
+                        .thenComparingInt(server -> -server.node()))
                 .orElseThrow(() -> refused("no standby can take over", String.join(" ", others), SEE_STATUS))
                 .node();
     }

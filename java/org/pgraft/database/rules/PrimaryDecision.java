@@ -570,12 +570,12 @@ public record PrimaryDecision(Rules rules, boolean afterShutdown) {
         return electable(servers).stream()
                 .max(Comparator.comparing(ServerReport::end, this::compare)
                         .thenComparing(server -> server.node() == preferred)
-                        .thenComparing(server -> -state.failedPromotions(server.node()))
+                        .thenComparingInt(server -> -state.failedPromotions(server.node()))
                         .thenComparing(server -> server.serving().fault() == Fault.NONE)
                         .thenComparing(server -> server.serving().lacks(), Lacks.PREFERENCE)
-                        .thenComparing(server -> server.member().priority())
-                        .thenComparing(server -> server.slots().kept(server.node() == state.lastPrimary()))
-                        .thenComparing(server -> -server.node()))
+                        .thenComparingInt(server -> server.member().priority())
+                        .thenComparingInt(server -> server.slots().kept(server.node() == state.lastPrimary()))
+                        .thenComparingInt(server -> -server.node()))
                 .filter(winner -> hasAllData(winner, servers));
     }
 

@@ -18,9 +18,9 @@ import org.pgraft.shared.postgres.WalEnd;
  */
 public record PrimaryQuorum(Rules rules) {
     /** Any recorded quorum is safe. But the order of a set differs between JVMs, and simulations must be repeatable. */
-    private static final Comparator<CommitQuorum> FIRST = Comparator.comparing(
+    private static final Comparator<CommitQuorum> FIRST = Comparator.comparingInt(
                     (CommitQuorum quorum) -> -quorum.servers().size())
-            .thenComparing(CommitQuorum::copies)
+            .thenComparingInt(CommitQuorum::copies)
             .thenComparing(quorum -> new TreeSet<>(quorum.servers()).toString());
 
     /**

@@ -230,8 +230,8 @@ public record RestartDecision(
                 .max(Comparator.comparing(
                                 (Integer node) -> seen.servers().get(node).lacks(), Lacks.PREFERENCE)
                         .thenComparing(node -> slots(node).hasCopiesOf(own.slots()))
-                        .thenComparing(node -> seen.servers().get(node).priority())
-                        .thenComparing(node -> -node))
+                        .thenComparingInt(node -> seen.servers().get(node).priority())
+                        .thenComparingInt(node -> -node))
                 .map(successor -> Step.propose(take(Method.SWITCHOVER).withSuccessor(successor, false)))
                 .orElse(Step.waitFor(
                         ready.isEmpty()

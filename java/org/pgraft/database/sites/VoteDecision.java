@@ -101,8 +101,8 @@ public record VoteDecision(Rules rules, FailoverState state, Cluster cluster, Se
         return candidates.stream()
                 .max(Comparator.comparing(
                                 (ServerReport server) -> server.replay().stall() == Stall.NONE)
-                        .thenComparing(server -> server.member().priority())
-                        .thenComparing(server -> -server.node()))
+                        .thenComparingInt(server -> server.member().priority())
+                        .thenComparingInt(server -> -server.node()))
                 .flatMap(successor -> change(state.orders().withSuccessor(successor.node(), false)));
     }
 
@@ -130,7 +130,7 @@ public record VoteDecision(Rules rules, FailoverState state, Cluster cluster, Se
                 .filter(server -> sites().of(server.node()).equals(site) && isReady(server))
                 .sorted(Comparator.comparing(
                                 (ServerReport server) -> !server.member().site().mayLead())
-                        .thenComparing(ServerReport::node))
+                        .thenComparingInt(ServerReport::node))
                 .toList();
     }
 

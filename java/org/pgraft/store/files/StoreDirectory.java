@@ -158,10 +158,8 @@ public final class StoreDirectory {
         if (Files.exists(root.resolve(SUSPECT))) {
             return Optional.of("the worker crashed while the store was open, or a session found corruption");
         }
-        switch (mark.condition()) {
-            case FAILED -> {
-                return Optional.of("it has failed");
-            }
+        return switch (mark.condition()) {
+            case FAILED -> Optional.of("it has failed");
             case CLEAN -> {
                 if (Files.size(data) != mark.bytes()) {
                     throw corrupted(
@@ -172,22 +170,21 @@ public final class StoreDirectory {
                 if (mark.checksum() != StoreMark.NO_CHECKSUM && DurableFile.checksum(data) != mark.checksum()) {
                     throw corrupted(data, "its checksum has changed since the store was closed");
                 }
-                return Optional.empty();
+                yield Optional.empty();
             }
             default -> {
                 if (!BootAndMount.of(root).matches(mark.machine())) {
-                    return Optional.of(
-                            "it was not closed before the system restarted or the file system was remounted");
+                    yield Optional.of("it was not closed before the system restarted or the file system was remounted");
                 }
                 try {
                     // Reports earlier errors of the kernel when it wrote pages.
                     DurableFile.sync(data);
                 } catch (IOException e) {
-                    return Optional.of("could not sync its data file: " + e);
+                    yield Optional.of("could not sync its data file: " + e);
                 }
-                return Optional.empty();
+                yield Optional.empty();
             }
-        }
+        };
     }
 
     private static StoreFailedException corrupted(Path data, String how) {

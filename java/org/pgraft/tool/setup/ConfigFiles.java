@@ -251,7 +251,7 @@ final class ConfigFiles {
     boolean addTo(Plan plan) throws IOException {
         boolean settings = false;
         final List<Path> files = new ArrayList<>(drafts.keySet());
-        files.sort(Comparator.comparing(this::order));
+        files.sort(Comparator.comparingInt(this::order));
         for (Path file : files) {
             final List<String> before = read(file);
             final List<String> after = drafts.get(file);

@@ -157,7 +157,7 @@ final class Lessor {
         expiring.retainAll(known);
         expiring.addAll(due);
         proposed = !due.isEmpty();
-        return due;
+        return List.copyOf(due);
     }
 
     /**

@@ -25,7 +25,6 @@ record Multikey(Work work, Namespace namespace, Index index, String part) {
      * the key table. After ALTER TABLE OWNER, the new owner could change the type of doc, and so make it run a cast. A
      * grant for all tables of the schema lets others add triggers to the key table, so each write checks these.
      */
-    @SuppressWarnings("InlineFormatString") // too long for its method
     private static final String TRIGGER = """
         DECLARE
             before pg_catalog.jsonb[];

@@ -12,7 +12,6 @@ record Subset(Work work, Definition collection) {
             "least(100, 100.0 * ? * current_setting('block_size')::int / greatest(1, pg_relation_size(?::regclass)))";
 
     /** Jumps through a B-tree from one key to the next. The arguments are the table and the key. */
-    @SuppressWarnings("InlineFormatString") // too long for its method
     private static final String ONE_PER_KEY = """
         WITH RECURSIVE found(value, place) AS (
           SELECT '' COLLATE "C", NULL::tid

@@ -43,7 +43,7 @@ public record OtherMember(int node, String name, Optional<InetSocketAddress> ser
                     mayFollow ? Optional.of(HostPort.parse(other.get("address"))) : Optional.empty(),
                     own.get("reload_id") + " " + other.get("reload_id")));
         });
-        return others;
+        return List.copyOf(others);
     }
 
     private static boolean hasData(Map<String, String> server) {

@@ -73,7 +73,7 @@ final class KnownMissing {
     private void change(Stream<TestedRow> changed) {
         final List<TestedRow> sorted = changed.sorted(
                         Comparator.comparing((TestedRow row) -> !row.result().essential())
-                                .thenComparing(TestedRow::oid))
+                                .thenComparingLong(TestedRow::oid))
                 .limit(ROWS_MAX)
                 .toList();
         if (sorted.equals(rows)) {

@@ -133,7 +133,7 @@ public final class NoPrimary {
         final String site = "site " + state.orders().sites().of(missing.get(0));
         final String best = cluster.reports().values().stream()
                 .filter(server -> server.member().priority() > 0 && state.isComparable(server))
-                .max(Comparator.comparing(ServerReport::end).thenComparing(server -> -server.node()))
+                .max(Comparator.comparing(ServerReport::end).thenComparingInt(server -> -server.node()))
                 .map(server -> names.apply(server.node()))
                 .orElseGet(this::last);
         return new Obstacle(
