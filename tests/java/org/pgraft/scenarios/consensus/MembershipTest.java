@@ -129,6 +129,11 @@ final class MembershipTest extends ClusterTest {
         assertFalse(removed.leads());
         assertRefused(removed, "SELECT pgraft_kv_put('key', 'from outside')");
         assertRefused(removed, "SELECT pgraft_kv_get('key')");
+        // It may learn this only when it asks for votes.
+        Await.until(
+                "the removed node has noticed it",
+                () -> !removed.truth(
+                        "SELECT EXISTS (SELECT FROM pgraft_get_nodes() WHERE node_id = ?)", removed.number()));
         Await.value(
                 "the removed node reports that it is no longer a member",
                 () -> failure(removed, "SELECT pgraft_init()"),
