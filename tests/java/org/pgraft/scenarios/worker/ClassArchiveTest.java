@@ -116,7 +116,7 @@ final class ClassArchiveTest extends ClusterTest {
         assumeTrue(Files.isWritable(binaries), "cannot copy the server");
         Path copy = Files.createTempDirectory("pgraft-corrupted");
         try {
-            // Copies the server, creates the archive there despite JAVA_TOOL_OPTIONS, and truncates it.
+            // Copies the server, creates the archive there despite JAVA_TOOL_OPTIONS, and overwrites a part.
             Path root = binaries.getRoot().resolve(binaries.subpath(0, binaries.getNameCount() - DEPTH_OF_BINARIES));
             Path library = copy.resolve(root.relativize(binaries))
                     .resolveSibling("lib")
@@ -125,8 +125,8 @@ final class ClassArchiveTest extends ClusterTest {
                             "sh",
                             "-c",
                             "chmod 755 \"$2\" && cp -a \"$1\"/. \"$2\" && JAVA_TOOL_OPTIONS=-XX:+UseG1GC"
-                                    + " \"$3\"/class_archive && truncate -s 20M \"$3\"/"
-                                    + ARCHIVE,
+                                    + " \"$3\"/class_archive && dd if=/dev/zero bs=1M seek=1 count=20 conv=notrunc"
+                                    + " of=\"$3\"/" + ARCHIVE,
                             "sh",
                             root.toString(),
                             copy.toString(),
