@@ -14,6 +14,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.ratis.thirdparty.com.google.common.base.Throwables;
 import org.pgraft.consensus.membership.CredentialKeeper;
 import org.pgraft.database.config.Fallback;
 import org.pgraft.database.config.ServerValues;
@@ -232,14 +233,16 @@ final class EngineHost {
 
     /** The JVM throws an OutOfMemoryError also for a lack of threads or address space. A full heap is checked first. */
     private static String cause(String what, Throwable thrown) {
-        final boolean noMemory = thrown instanceof OutOfMemoryError;
-        if (noMemory && HEAP_ERRORS.contains(String.valueOf(thrown.getMessage()))) {
+        // An initializer of a library can wrap the error.
+        final Throwable root = Throwables.getRootCause(thrown);
+        final boolean noMemory = root instanceof OutOfMemoryError;
+        if (noMemory && HEAP_ERRORS.contains(String.valueOf(root.getMessage()))) {
             return NO_MEMORY;
         }
         return ProcessLimits.of(thrown)
                 .map(limit -> sentence(limit.getMessage(), limit.hint()))
                 .orElseGet(() -> noMemory
-                        ? "the Java virtual machine ran out of memory outside of its heap: " + thrown.getMessage()
+                        ? "the Java virtual machine ran out of memory outside of its heap: " + root.getMessage()
                                 + "; raise the limit in pgraft.jvm_options"
                         : what + " crashed: " + thrown);
     }
