@@ -461,8 +461,8 @@ final class RatisStateMachine extends BaseStateMachine {
     public synchronized void close() {
         if (RatisInternals.isClosingAfterApplyError()) {
             // Ratis has only logged the cause. This class has already reported its own errors.
-            events.failed(new IOException(
-                    "could not write \"" + ConfigurationFile.in(log) + "\", or read the Raft log; see the server log"));
+            events.failed(new IOException("the log and the store were closed after an error, for example because Ratis"
+                    + " could not write \"" + ConfigurationFile.in(log) + "\""));
         }
         getLifeCycle().checkStateAndClose(this::closeStore);
         segments.close();

@@ -67,8 +67,14 @@ final class EngineHangTest extends ClusterTest {
         }
 
         String log = node.log();
-        assertTrue(log.contains("the engine hangs: " + reason), log);
-        assertTrue(log.contains("pgraft: thread main ("), "the log shows what the threads do");
+        if (fault.equals("stop") && name.equals("StateMachineUpdater")) {
+            // This error is noticed at once.
+            assertTrue(log.contains("the pgraft engine failed: java.io.IOException: " + reason), log);
+            assertTrue(log.contains("StateMachineUpdater caught a Throwable"), "the log shows the cause");
+        } else {
+            assertTrue(log.contains("the engine hangs: " + reason), log);
+            assertTrue(log.contains("pgraft: thread main ("), "the log shows what the threads do");
+        }
         assertTrue(log.contains("(PID " + worker + ") exited with exit code 1"), log);
         Await.until("the node works again", () -> "value".equals(node.get("before")));
         cluster.leader();
