@@ -48,7 +48,7 @@ final class WorkerProcessTest extends ClusterTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"jcmd, VM.version, JDK", "jcmd, GC.heap_info, generation", "jstack, -l, pgraft-lease"})
+    @CsvSource({"jcmd, VM.version, JDK", "jcmd, GC.heap_info, Tenured", "jstack, -l, pgraft-lease"})
     void when_a_jdk_tool_connects_to_the_worker_then_it_works(String tool, String argument, String expected)
             throws Exception {
         TestNode node = cluster(1).node(1);
