@@ -51,11 +51,15 @@ uninstall-engine:
 			trial_start jre)
 	[ ! -d '$(DESTDIR)$(pkglibdir)/pgraft' ] || rmdir --ignore-fail-on-non-empty '$(DESTDIR)$(pkglibdir)/pgraft'
 
+JDK_HOME = $(or $(JAVA_HOME),$(shell scripts/find_java_home))
+
 # The archive is valid only for the path in which it was created. With DESTDIR, create it after moving the files.
-# The program pgraft uses the link, because the java on the PATH of a user can be too old.
+# The program pgraft uses the link jre, because the java on the PATH can be too old. Root runs this program, so the link
+# leads only to a JDK of the system. Another user could replace a JDK elsewhere.
 class-archive: install-engine
-	$(if $(DESTDIR),,ln -sfn '$(or $(JAVA_HOME),$(shell scripts/find_java_home))' '$(ENGINE)/jre')
-	$(if $(DESTDIR),,JAVA_HOME='$(ENGINE)/jre' '$(ENGINE)/class_archive' || \
+	$(if $(DESTDIR),,$(if $(filter /usr/lib/jvm/%,$(abspath $(JDK_HOME))),ln -sfn '$(JDK_HOME)',rm -f) \
+		'$(ENGINE)/jre')
+	$(if $(DESTDIR),,JAVA_HOME='$(JDK_HOME)' '$(ENGINE)/class_archive' || \
 		echo 'pgraft: could not create the class archive; workers start without it')
 
 regress-directory:
