@@ -32,7 +32,7 @@ Source0:        pgraft-%{version}.tar.gz
 
 BuildRequires:  java-25-devel
 BuildRequires:  diffutils gcc gcc-c++ make
-# It downloads Maven 3.10 if it is older.
+# The build downloads Maven 3.10 if this one is older.
 BuildRequires:  maven >= 1:3.8
 BuildRequires:  lmdb-devel
 # The headers of the server include those of Kerberos and OpenSSL.
