@@ -21,8 +21,6 @@ public final class HostNames {
     /** The names and addresses that this process knows. */
     public static final HostNames KNOWN = new HostNames(InetAddress::getAllByName);
 
-    private static final Executor BLOCKING = EngineThreads.blocking("pgraft-resolver");
-
     /** How long to wait for a name server if addresses are known. */
     private static final long PATIENCE_MILLIS = 500;
 
@@ -32,13 +30,22 @@ public final class HostNames {
     }
 
     private final Resolver resolver;
+    private final Executor threads;
     private final Map<String, Host> hosts = new ConcurrentHashMap<>();
 
     public HostNames(Resolver resolver) {
-        this.resolver = resolver;
+        this(resolver, EngineThreads.blocking("pgraft-resolver"));
     }
 
-    /** Returns the addresses of a host, at least one. Fails with an {@link UnknownHostException} as the cause. */
+    HostNames(Resolver resolver, Executor threads) {
+        this.resolver = resolver;
+        this.threads = threads;
+    }
+
+    /**
+     * Returns the addresses of a host, at least one. Never throws. The future fails if none is known, usually with an
+     * {@link UnknownHostException} as the cause.
+     */
     public CompletableFuture<List<InetAddress>> resolve(String name) {
         return hosts.computeIfAbsent(name, Host::new).resolve();
     }
@@ -54,7 +61,7 @@ public final class HostNames {
 
         synchronized CompletableFuture<List<InetAddress>> resolve() {
             if (query.isDone()) {
-                query = CompletableFuture.supplyAsync(this::ask, BLOCKING);
+                query = startQuery();
             }
             final List<InetAddress> last = known;
             return last.isEmpty()
@@ -62,6 +69,15 @@ public final class HostNames {
                     : query.copy()
                             .completeOnTimeout(last, PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
                             .exceptionally(failure -> last);
+        }
+
+        private CompletableFuture<List<InetAddress>> startQuery() {
+            try {
+                return CompletableFuture.supplyAsync(this::ask, threads);
+            } catch (OutOfMemoryError e) {
+                // No thread can be started, for example because sessions have reached the limit of processes.
+                return CompletableFuture.failedFuture(e);
+            }
         }
 
         private List<InetAddress> ask() {

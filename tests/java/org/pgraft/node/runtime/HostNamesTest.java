@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -12,6 +13,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 
@@ -47,6 +49,25 @@ final class HostNamesTest {
         Await.until("the late answer is used", () -> resolve().equals("10.0.0.2"));
         answers.put("");
         assertEquals("10.0.0.2", resolve(), "the name server reports an error");
+    }
+
+    /** After an exception, a client would wait for the end of its attempt to connect, and never begin another one. */
+    @Test
+    void when_no_thread_can_be_started_then_the_last_address_is_used_or_the_request_fails() throws Exception {
+        final AtomicBoolean atLimit = new AtomicBoolean(true);
+        final HostNames limited = new HostNames(this::answer, query -> {
+            if (atLimit.get()) {
+                throw new OutOfMemoryError("unable to create native thread");
+            }
+            query.run();
+        });
+        assertTrue(limited.resolve("db1").isCompletedExceptionally());
+
+        atLimit.set(false);
+        answers.put("10.0.0.1");
+        final List<InetAddress> found = limited.resolve("db1").get();
+        atLimit.set(true);
+        assertEquals(found, limited.resolve("db1").get());
     }
 
     @Test
