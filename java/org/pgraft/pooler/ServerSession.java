@@ -182,19 +182,22 @@ final class ServerSession {
         }
     }
 
-    private static ResultSet ask(Connection connection, PreparedStatement poll) throws SQLException {
-        final Future<?> timeout = TIMEOUTS.schedule(
-                () -> {
-                    // Not abort(), which fails on Java 25 with older drivers, such as 42.7.2.
-                    connection.close();
-                    return null;
-                },
-                ANSWER_SECONDS,
-                TimeUnit.SECONDS);
+    private ResultSet ask(Connection connection, PreparedStatement poll) throws SQLException {
+        final Future<?> timeout = TIMEOUTS.schedule(() -> end(connection), ANSWER_SECONDS, TimeUnit.SECONDS);
         try {
             return poll.executeQuery();
         } finally {
             timeout.cancel(false);
+        }
+    }
+
+    /** Runs on the timer, which would hide an exception. */
+    private void end(Connection connection) {
+        try {
+            // Not abort(), which fails on Java 25 with older drivers, such as 42.7.2.
+            connection.close();
+        } catch (SQLException | RuntimeException e) {
+            log.change("does not answer, and its connection could not be closed: " + e);
         }
     }
 

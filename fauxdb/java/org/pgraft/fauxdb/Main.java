@@ -104,7 +104,7 @@ public final class Main {
                             try {
                                 task.run();
                                 lastFailure.set(null);
-                            } catch (RuntimeException | OutOfMemoryError e) {
+                            } catch (RuntimeException | Error e) {
                                 if (!e.toString().equals(lastFailure.getAndSet(e.toString()))) {
                                     LoggerFactory.getLogger(Main.class).warn("could not {}: {}", name, e.toString());
                                 }

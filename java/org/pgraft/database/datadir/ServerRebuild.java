@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -67,8 +66,7 @@ public final class ServerRebuild implements Rebuild, AutoCloseable {
     private final BackupSource backups;
     private final Supplier<Options> options;
     private final int rewinds;
-    private final ExecutorService thread =
-            Executors.newSingleThreadExecutor(work -> EngineThreads.daemon("pgraft-rebuild", work));
+    private final ExecutorService thread = EngineThreads.single("pgraft-rebuild");
 
     private Future<?> task = CompletableFuture.completedFuture(null);
     private String purpose = "";

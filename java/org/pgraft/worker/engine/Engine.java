@@ -406,6 +406,14 @@ public final class Engine {
      * @return the encoded response; completes normally, soon after the deadline at the latest
      */
     public CompletableFuture<ByteBuffer> submit(ByteBuffer request, long deadlineNanos) {
+        // Without a response, the slot of the request would never be free again.
+        return route(request, deadlineNanos).exceptionally(thrown -> {
+            LOG.error("a request failed", EngineThreads.cause(thrown));
+            return Responses.error(Errors.requestFailed());
+        });
+    }
+
+    private CompletableFuture<ByteBuffer> route(ByteBuffer request, long deadlineNanos) {
         final Op op = Requests.peek(request).orElse(null);
         final Replica current = replica;
         if (ready.isDone() && current != null && op != Op.Local.RECOVER && op != Op.Local.BACKUP_VERIFY) {
