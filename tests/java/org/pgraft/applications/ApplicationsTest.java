@@ -192,7 +192,7 @@ final class ApplicationsTest extends ClusterTest {
         assertEquals(Map.of(), errors, "after " + event);
     }
 
-    /** Waits, because pg-boss inserts its rows later. */
+    /** Waits, because pg-boss inserts its rows later. It looks for interrupted jobs only once per minute. */
     private void assertNothingLost() throws Exception {
         try (Session session = cluster.primary().connectTo("app")) {
             for (Program writer : writers.keySet()) {
@@ -202,6 +202,7 @@ final class ApplicationsTest extends ClusterTest {
                         + writer.errors().lines().findFirst().orElse("none"));
                 Await.value(
                         "the database has all that was acknowledged to " + writer.name(),
+                        Await.SLOW_DEADLINE,
                         () -> {
                             session.rows("SELECT " + column.name() + " FROM " + column.table())
                                     .forEach(row -> missing.remove(row.get(0)));
