@@ -335,6 +335,7 @@ typedef struct PgraftFailover
 	int64 stopping;			 /* the server shall stop: the signal; otherwise 0 */
 	int64 stop_waits;		 /* the stop waits for other members; the worker resets it */
 	int64 stop_wait_ends_ns; /* the end of pgraft.stop_wait */
+	int64 stop_received;	 /* somebody has stopped the server; never reset */
 
 	/*
 	 * Written by sessions: number of commits that were not acknowledged, because

@@ -173,7 +173,11 @@ delay_stop(int signal_number)
 static void
 handle_stop(int signal_number, siginfo_t *info, void *context)
 {
-	if (delay_stop(signal_number))
+	bool delayed = delay_stop(signal_number);
+
+	if (pgraft_shared != NULL)
+		pgraft_failover()->stop_received = 1;
+	if (delayed)
 		return;
 	stop_requested = true;
 	if (notify_socket != NULL)

@@ -29,7 +29,7 @@ final class Actor {
     private final HandOverControl steps;
     private final FailoverPrimary primary;
     private final String ownSlot;
-    private final StopGuard stopGuard = new StopGuard();
+    private final StopGuard stopGuard;
 
     Actor(RoundContext context, HandOverControl steps) {
         this.context = context;
@@ -37,6 +37,7 @@ final class Actor {
         this.group = context.group();
         this.steps = steps;
         ownSlot = context.ownSlot();
+        stopGuard = new StopGuard(context.timeouts().silenceNanos());
         primary = new FailoverPrimary(
                 context.options().settings(), server, context.options().rules(), group.names(), context.clock());
     }

@@ -139,6 +139,10 @@ final class Explainer {
             return new Condition(ServerState.STARTING, Stall.WAITS.obstacle());
         }
         final Condition current = withoutProblem(own, desired, state, primary);
+        if (current.state().works() && server.isShuttingDown()) {
+            // Other members must not count on this one when they decide whether they can stop.
+            return Activity.AWAITING_SHUTDOWN.condition();
+        }
         final Problem problem = server.problem();
         // Most problems prevent only the next start or promotion.
         return problem == Problem.NONE

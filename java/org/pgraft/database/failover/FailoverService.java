@@ -180,7 +180,11 @@ public final class FailoverService {
     }
 
     private Pace pace(Observation seen, long now) {
-        final boolean stays = lease.isHeld() && !server.isStopping() && !steps.isActive();
+        if (server.isStopping()) {
+            // A shutdown that waits for other members must see at once when one of them stops.
+            return Pace.FAST;
+        }
+        final boolean stays = lease.isHeld() && !steps.isActive();
         return Pace.slowest(
                 seen.own(), planner.desired(), seen.state(), known.view(), stays, known.isLedElsewhere(), now);
     }

@@ -48,6 +48,10 @@ public enum Activity {
             ServerState.STOPPING,
             "handing over to another server",
             "Wait. A switchover that takes longer than 90 seconds is canceled."),
+    AWAITING_SHUTDOWN(
+            ServerState.WAITING,
+            "waiting to shut down",
+            "Wait for the handover and the poolers. A smart shutdown also waits until all sessions have ended."),
     REPLAYING(
             ServerState.STARTING, "replaying its WAL", "Wait. This can take minutes if the server was down for long."),
     OTHER_DATA(

@@ -58,8 +58,8 @@ public final class PrimaryLease {
             return (long) (leaseNanos * (1 + BootClock.RATE_TOLERANCE));
         }
 
-        /** How long a primary may be silent. */
-        long silenceNanos() {
+        /** How long a server may be silent. */
+        public long silenceNanos() {
             return Math.max(expiryNanos(), electionNanos);
         }
     }

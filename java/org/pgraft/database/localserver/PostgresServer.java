@@ -246,8 +246,14 @@ public interface PostgresServer {
     /** Sets what does not work here, for operators who connect to this server. */
     void explain(List<Obstacle> obstacles);
 
-    /** Whether a primary shall stop, and waits for {@link Action#HAND_OVER} or {@link Action#STOP}. */
+    /**
+     * Whether the server shall stop. A primary then waits for {@link Action#HAND_OVER} or {@link Action#STOP}, and any
+     * server can wait for poolers or other members.
+     */
     boolean isStopping();
+
+    /** Whether the server is going to stop, whatever other members do. Its sessions can still delay that. */
+    boolean isShuttingDown();
 
     /** Sets until when a shutdown would end the majority. It waits that long, up to {@code pgraft.stop_wait}. */
     void neededUntil(long nanos);

@@ -15,12 +15,20 @@ public final class StopGuard {
     /** The last decision lasts through a change of the leader or the primary. */
     private static final long VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-    /** Members that have waited for the same one stop in turn. The first has stopped after this time. */
-    private static final long TURN_NANOS = TimeUnit.SECONDS.toNanos(5);
+    /** Within this time, a member has begun its shutdown, and the leader's answer has reached the next one. */
+    private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(4);
+
+    /** Members that have waited for the same one stop in turn. After this time, the next knows of the last one. */
+    private final long turnNanos;
 
     private long servedNanos;
     private long neededNanos;
     private long untilNanos;
+
+    /** @param silenceNanos how long the leader still counts a member that has stopped */
+    public StopGuard(long silenceNanos) {
+        turnNanos = STOP_NANOS + silenceNanos;
+    }
 
     /**
      * Returns until when a shutdown waits, unless a later call extends that.
@@ -28,7 +36,7 @@ public final class StopGuard {
      * @param answered whether {@code seen} is a recent answer of the leader
      */
     public long neededUntil(int self, Set<Integer> voters, LeaderView seen, boolean answered, long now) {
-        final long turn = voters.stream().filter(node -> node < self).count() * TURN_NANOS;
+        final long turn = voters.stream().filter(node -> node < self).count() * turnNanos;
         if (answered && seen.served()) {
             servedNanos = now;
             if (voters.contains(self) && !RestartDecision.canSpare(self, voters, seen)) {

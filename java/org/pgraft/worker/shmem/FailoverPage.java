@@ -400,6 +400,11 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
+    public boolean isShuttingDown() {
+        return read(PgraftFailover.STOP_RECEIVED) != 0 && !isStopDelayed();
+    }
+
+    @Override
     public void neededUntil(long nanos) {
         write(PgraftFailover.NEEDED_UNTIL_NS, nanos);
     }

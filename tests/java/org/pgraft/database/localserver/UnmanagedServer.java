@@ -129,6 +129,11 @@ public class UnmanagedServer implements PostgresServer {
     public void neededUntil(long nanos) {}
 
     @Override
+    public boolean isShuttingDown() {
+        return false;
+    }
+
+    @Override
     public boolean isStopDelayed() {
         return false;
     }

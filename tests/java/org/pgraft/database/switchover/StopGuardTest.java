@@ -16,13 +16,23 @@ import org.pgraft.shared.health.ServerState;
 
 /** Members 1 and 2 shall stop while member 3 is down. The tests follow member 2. */
 final class StopGuardTest {
-    private final StopGuard guard = new StopGuard();
+    private StopGuard guard = new StopGuard(TimeUnit.SECONDS.toNanos(1));
 
     @Test
     void when_the_third_member_returns_then_the_second_stops_in_its_turn() {
         assertTrue(waitsAt(100, working(1, 2)));
         assertTrue(waitsAt(101, working(1, 2, 3)));
         assertFalse(waitsAt(105, working(1, 2, 3)));
+    }
+
+    @Test
+    void when_the_leader_notices_a_stop_late_then_the_turn_of_the_second_is_later() {
+        guard = new StopGuard(TimeUnit.SECONDS.toNanos(10));
+        assertTrue(waitsAt(100, working(1, 2)));
+        // Member 1 stops at once, but the leader counts it for the election timeout.
+        assertTrue(waitsAt(101, working(1, 2, 3)));
+        assertTrue(waitsAt(111, working(1, 2, 3)));
+        assertTrue(waitsAt(112, working(2, 3)));
     }
 
     @Test

@@ -119,6 +119,20 @@ final class PoolerTest extends ClusterTest {
         }
     }
 
+    /** Otherwise another member could stop too, although the majority needs it. */
+    @Test
+    void when_a_shutdown_waits_for_a_pooler_then_the_server_no_longer_counts_as_working() throws Exception {
+        TestNode standby = cluster.standbys().getFirst();
+        String status = "SELECT concat_ws(': ', state, detail) FROM pgraft.failover_status WHERE name = ?";
+        try (Session open = begin()) {
+            Future<Void> shutdown = inBackground(() -> cluster.stop(old, "fast"));
+            Await.value(
+                    "the others know", () -> standby.text(status, old.name()), "waiting: waiting to shut down"::equals);
+            open.connection().commit();
+            shutdown.get();
+        }
+    }
+
     @Test
     void when_two_poolers_run_then_a_switchover_waits_for_both_and_no_client_sees_an_error() throws Exception {
         try (TestPooler second = pooler.startSecond();

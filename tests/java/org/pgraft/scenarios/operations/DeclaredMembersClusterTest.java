@@ -11,6 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.pgraft.harness.Await;
 import org.pgraft.harness.FailoverCluster;
 import org.pgraft.harness.FailoverCluster.Data;
+import org.pgraft.harness.Session;
 import org.pgraft.harness.TestNode;
 import org.pgraft.scenarios.ClusterTest;
 
@@ -47,13 +48,21 @@ final class DeclaredMembersClusterTest extends ClusterTest {
         Await.until(
                 node + " knows of the lost member",
                 () -> node.truth("SELECT bool_or(health = 'unreachable') FROM pgraft_member_health()"));
+        stopNeeded(node);
+    }
+
+    private static void stopNeeded(TestNode node) throws Exception {
         // The next round of its engine concludes that it is needed, which nothing shows before a shutdown.
         Thread.sleep(2000);
+        stopWithoutWaiting(node, "fast");
+        Await.until("the shutdown waits", () -> node.logged("the majority needs this member") > 0);
+    }
+
+    private static void stopWithoutWaiting(TestNode node, String mode) {
         node.expectFailure();
         node.host()
-                .run(node.host().binaries() + "/pg_ctl", "-D", node.data(), "--no-wait", "stop")
+                .run(node.host().binaries() + "/pg_ctl", "-D", node.data(), "--mode", mode, "--no-wait", "stop")
                 .orFail("pg_ctl stop");
-        Await.until("the shutdown waits", () -> node.logged("the majority needs this member") > 0);
     }
 
     private void awaitVoter(TestNode node) throws Exception {
@@ -116,9 +125,29 @@ final class DeclaredMembersClusterTest extends ClusterTest {
         database.start(third);
         Await.until("one has stopped", () -> !waiting.stream().allMatch(TestNode::hasProcesses));
         // longer than the turns of all members
-        Thread.sleep(15_000);
+        Thread.sleep(18_000);
         assertEquals(1, waiting.stream().filter(TestNode::hasProcesses).count());
         database.primary().rows("DROP TABLE kept");
+    }
+
+    @Test
+    void when_a_session_delays_a_smart_shutdown_then_another_member_does_not_count_on_that_server() throws Exception {
+        start();
+        TestNode first = database.standbys().get(0);
+        TestNode second = database.standbys().get(1);
+        database.awaitReplay();
+        try (Session open = first.connect()) {
+            stopWithoutWaiting(first, "smart");
+            Await.value(
+                    "the others know of the shutdown",
+                    () -> second.text("SELECT detail FROM pgraft.failover_status WHERE name = ?", first.name()),
+                    "waiting to shut down"::equals);
+            stopNeeded(second);
+            assertTrue(open.truth("SELECT true"));
+        }
+        Await.until("the first has stopped", () -> !first.hasProcesses());
+        database.primary().rows("DROP TABLE kept");
+        assertTrue(second.hasProcesses());
     }
 
     @Test
