@@ -109,9 +109,11 @@ public final class Engine {
     private final int self;
     private final DataDirectory files;
 
+    /** Tests wait for their end before they start another engine with the same files. */
+    final Threads threads = new Threads();
+
     private final AtomicReference<EngineException> failure = new AtomicReference<>();
     private final Latencies latencies = new Latencies();
-    private final Threads threads = new Threads();
     private final Network network;
     private final Backups backups;
     private volatile Phase phase = Phase.STARTING;

@@ -84,7 +84,13 @@ public final class TestEngine implements LeasePublisher {
     /**
      * Replaces the node's files with copies, because a failed engine may hold locks on them until this process ends.
      */
-    void copyFiles() throws IOException {
+    void copyFiles() throws IOException, InterruptedException {
+        // The end of a real process also ends a backup or a snapshot. Here it would change the copies.
+        engine.threads.shutdown();
+        await(
+                "the end of the threads that write files",
+                () -> engine.threads.saving().isTerminated()
+                        && engine.threads.slow().isTerminated());
         for (Path directory : directories) {
             final Path before = directory.resolveSibling(directory.getFileName() + ".before");
             Files.move(directory, before);
