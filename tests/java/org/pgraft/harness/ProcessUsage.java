@@ -55,6 +55,15 @@ public final class ProcessUsage {
         return new Memory(Long.parseLong(values[0]), Long.parseLong(values[1]), Long.parseLong(values[2]));
     }
 
+    /** The part of {@link Memory#anonymous} that holds a JVM's compiled code. Only that is writable and executable. */
+    public long compiledCodeKilobytes() {
+        long kilobytes = memoryOf(" rwxp ").anonymous();
+        if (kilobytes == 0) {
+            throw new IllegalStateException("process " + pid + " has no compiled code");
+        }
+        return kilobytes;
+    }
+
     /** Size in kB of the mappings whose path contains the given text, also of their pages that are not in memory. */
     public long mappedKilobytes(String path) {
         return Long.parseLong(

@@ -33,7 +33,6 @@ final class SoakCurves {
     }
 
     private static final Measure OUTAGE = Measure.level("longest time without commits (s)", 0.5);
-    private static final Measure MEMORY = new Measure("memory of the worker (MB)", 1, 70);
 
     /** The points (minute, value) of each line of each diagram. */
     private final Map<Measure, Map<String, List<double[]>>> curves = new LinkedHashMap<>();
@@ -50,7 +49,12 @@ final class SoakCurves {
         ProcessUsage worker = new ProcessUsage(node.host(), pid);
         ProcessUsage postmaster = ProcessUsage.ofPostmaster(node);
         String wal = node.data() + "/pg_wal";
-        add(MEMORY, line, worker.memory().anonymous() / 1024.0);
+        double memory = worker.memory().anonymous() / 1024.0;
+        double code = worker.compiledCodeKilobytes() / 1024.0;
+        add(Measure.upTo("memory of the worker (MB)", 70), line, memory);
+        // The JVM compiles rare methods for hours, more and more slowly. In a sum, that would look like a leak.
+        add(Measure.level("compiled code of the worker (MB)", 1), line, code);
+        add(Measure.level("other memory of the worker (MB)", 0.5), line, memory - code);
         add(
                 Measure.level("Java heap in use (MB)", 3),
                 line,
