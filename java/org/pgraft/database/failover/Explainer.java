@@ -139,7 +139,7 @@ final class Explainer {
             return new Condition(ServerState.STARTING, Stall.WAITS.obstacle());
         }
         final Condition current = withoutProblem(own, desired, state, primary);
-        if (current.state().works() && server.isShuttingDown()) {
+        if (current.state().works() && server.isStopCertain()) {
             // Other members must not count on this one when they decide whether they can stop.
             return Activity.AWAITING_SHUTDOWN.condition();
         }

@@ -253,7 +253,7 @@ public interface PostgresServer {
     boolean isStopping();
 
     /** Whether the server is going to stop, whatever other members do. Its sessions can still delay that. */
-    boolean isShuttingDown();
+    boolean isStopCertain();
 
     /** Sets until when a shutdown would end the majority. It waits that long, up to {@code pgraft.stop_wait}. */
     void neededUntil(long nanos);

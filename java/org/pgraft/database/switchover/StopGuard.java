@@ -18,7 +18,10 @@ public final class StopGuard {
     /** Within this time, a member has begun its shutdown, and the leader's answer has reached the next one. */
     private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(4);
 
-    /** Members that have waited for the same one stop in turn. After this time, the next knows of the last one. */
+    /**
+     * Members that wait for the same one must not stop together when it returns. Each waits this much longer than the
+     * one with the next lower id, which is enough to learn whether that one has stopped.
+     */
     private final long turnNanos;
 
     private long servedNanos;

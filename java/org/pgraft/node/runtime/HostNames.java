@@ -75,7 +75,8 @@ public final class HostNames {
             try {
                 return CompletableFuture.supplyAsync(this::ask, threads);
             } catch (OutOfMemoryError e) {
-                // No thread can be started, for example because sessions have reached the limit of processes.
+                // No thread can be started, for example because sessions have reached the limit of processes. The
+                // JVM has logged that.
                 return CompletableFuture.failedFuture(e);
             }
         }

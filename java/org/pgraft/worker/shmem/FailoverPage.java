@@ -400,7 +400,7 @@ public final class FailoverPage implements PostgresServer {
     }
 
     @Override
-    public boolean isShuttingDown() {
+    public boolean isStopCertain() {
         return read(PgraftFailover.STOP_RECEIVED) != 0 && !isStopDelayed();
     }
 

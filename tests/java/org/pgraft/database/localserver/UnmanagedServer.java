@@ -129,7 +129,7 @@ public class UnmanagedServer implements PostgresServer {
     public void neededUntil(long nanos) {}
 
     @Override
-    public boolean isShuttingDown() {
+    public boolean isStopCertain() {
         return false;
     }
 
