@@ -26,7 +26,7 @@ groups:
           description: The column detail of pgraft.failover_status gives the reason.
       - alert: PgraftPrimaryFailed
         # The time comes from the clock of the leader, which can differ from that of Prometheus.
-        # So this only looks for a change.
+        # This therefore only looks for a change.
         expr: max by (job) (max by (job) (pgraft_primary_elected_timestamp_seconds{reason=~"lost|restarted|unusable"}) != max by (job) (pgraft_primary_elected_timestamp_seconds offset 10m) or up{job=~"pgraft.*"} * 0) > 0
         labels: {severity: warning}
         annotations:
