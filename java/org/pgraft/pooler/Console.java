@@ -135,9 +135,19 @@ final class Console implements Closeable {
     /**
      * Disconnects the clients that have a transaction on a server of an earlier route. Does nothing before PgBouncer
      * 1.24.
+     *
+     * @param current the addresses of the server of the current route
      */
-    void endObsoleteTransactions() throws IOException {
-        endClients(server -> server.get("close_needed").equals("1"));
+    void endObsoleteTransactions(List<InetSocketAddress> current) throws IOException {
+        endClients(server -> isObsolete(server, current));
+    }
+
+    /**
+     * PgBouncer also marks connections to the current server: after RECONNECT, and before version 1.24 after each
+     * RELOAD if it uses TLS. There can be such connections, because a PgBouncer that starts reads the route itself.
+     */
+    private static boolean isObsolete(Map<String, String> server, List<InetSocketAddress> current) {
+        return server.get("close_needed").equals("1") && !current.contains(address(server));
     }
 
     /** Disconnects the clients that use a server. Does nothing before PgBouncer 1.24. */
@@ -161,11 +171,14 @@ final class Console implements Closeable {
         }
     }
 
-    /** Disconnects all clients of each database in which a client still uses a server of an earlier route. */
-    void endObsoleteDatabases() throws IOException {
+    /**
+     * Disconnects all clients of each database in which a client still uses a server of an earlier route.
+     *
+     * @param current the addresses of the server of the current route
+     */
+    void endObsoleteDatabases(List<InetSocketAddress> current) throws IOException {
         final List<String> names = socket.query("SHOW SERVERS").stream()
-                .filter(server -> server.get("state").equals("active")
-                        && server.get("close_needed").equals("1"))
+                .filter(server -> server.get("state").equals("active") && isObsolete(server, current))
                 .map(server -> '"' + server.get("database").replace("\"", "\"\"") + '"')
                 .distinct()
                 .toList();

@@ -40,6 +40,7 @@ final class PgBouncer {
     private final Path socket;
     private final Path file;
     private final Log log;
+    private final Map<Address, ServerProbe> probes;
 
     private List<Address> servers = List.of();
 
@@ -72,8 +73,10 @@ final class PgBouncer {
     /**
      * @param name that of its files
      * @param directory contains the Unix socket, and the file with the servers
+     * @param probes know the numeric addresses of the servers; other threads change this map
      */
-    PgBouncer(String name, int port, Path directory) throws IOException {
+    PgBouncer(String name, int port, Path directory, Map<Address, ServerProbe> probes) throws IOException {
+        this.probes = probes;
         this.socket = directory.resolve(".s.PGSQL." + port);
         this.file = directory.resolve(name + ".servers");
         this.log = new Log(name);
@@ -141,12 +144,18 @@ final class PgBouncer {
             return false;
         }
         try {
-            console.endObsoleteDatabases();
+            console.endObsoleteDatabases(addresses());
             return true;
         } catch (IOException e) {
             failed(e);
             return false;
         }
+    }
+
+    /** The numeric addresses of the server of the last route. Empty if the agent has stopped asking that server. */
+    private List<InetSocketAddress> addresses() {
+        final ServerProbe probe = probes.get(servers.getFirst());
+        return probe == null ? List.of() : probe.addresses();
     }
 
     /** PgBouncer accepts an empty file, and would then refuse all clients. So the file is replaced in one step. */
@@ -186,7 +195,7 @@ final class PgBouncer {
             }
             // They cannot commit any more. On a frozen server, they would keep their places in the pool.
             if (replaced) {
-                console.endObsoleteTransactions();
+                console.endObsoleteTransactions(addresses());
             }
             replaced = false;
             awaitFirstLogins();

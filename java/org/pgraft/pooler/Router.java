@@ -3,10 +3,10 @@ package org.pgraft.pooler;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.pgraft.pooler.PgBouncer.Status;
 import org.pgraft.pooler.ServerView.State;
 
@@ -24,7 +24,9 @@ final class Router {
     private final PgBouncer writes;
     private final PgBouncer reads;
     private final SessionPort sessionPort;
-    private final Set<Address> sessions = new HashSet<>();
+
+    /** The probe of each running session. Changed under the lock; the thread of the session port reads it without. */
+    private final Map<Address, ServerProbe> sessions = new ConcurrentHashMap<>();
 
     /** The arguments of {@code pgraft_pooler_poll()}. Null means unknown. */
     record Report(boolean drained, String version, Boolean paused, Integer waitingClients) {}
@@ -37,17 +39,19 @@ final class Router {
         // Names such as app1 and app2 have consecutive values, so their poolers read from different standbys.
         routes =
                 new Routes(cluster, settings.maxLag().toNanos(), settings.name().hashCode());
-        writes = new PgBouncer("writes", settings.writePort(), state);
-        reads = new PgBouncer("reads", settings.readPort(), state);
-        sessionPort = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state));
+        writes = new PgBouncer("writes", settings.writePort(), state, sessions);
+        reads = new PgBouncer("reads", settings.readPort(), state, sessions);
+        sessionPort = new SessionPort(new PgBouncer("sessions", settings.sessionPort(), state, sessions));
         PoolerAgent.start("sessions", sessionPort::run);
     }
 
     /** Starts the sessions that are missing. */
     synchronized void startSessions() {
         for (Address server : routes.contacts()) {
-            if (sessions.add(server)) {
-                PoolerAgent.start(server.toString(), new ServerSession(server, settings, this)::run);
+            if (!sessions.containsKey(server)) {
+                final ServerProbe probe = new ServerProbe(server);
+                sessions.put(server, probe);
+                PoolerAgent.start(server.toString(), new ServerSession(probe, settings, this)::run);
             }
         }
     }
@@ -57,7 +61,7 @@ final class Router {
         if (!routes.contacts().contains(server)) {
             sessions.remove(server);
         }
-        return sessions.contains(server);
+        return sessions.containsKey(server);
     }
 
     /** Why a server with this answer is not used; empty if it can be. */

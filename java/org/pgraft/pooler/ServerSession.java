@@ -63,12 +63,12 @@ final class ServerSession {
     private boolean needed = true;
     private long answeredNanos = System.nanoTime();
 
-    ServerSession(Address server, AgentSettings settings, Router router) {
-        this.server = server;
+    ServerSession(ServerProbe probe, AgentSettings settings, Router router) {
+        this.server = probe.server();
         this.settings = settings;
         this.router = router;
         this.log = new Log(server.toString());
-        this.probe = new ServerProbe(server);
+        this.probe = probe;
     }
 
     /** Returns when the router no longer needs this address. */

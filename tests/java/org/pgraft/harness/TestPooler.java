@@ -264,6 +264,12 @@ public final class TestPooler implements AutoCloseable {
                 .orFail("kill");
     }
 
+    /** Runs a shell command in the directory with the sockets of the PgBouncers, and the files of the agent. */
+    public void changeState(String script) {
+        host.run("sh", "-c", "cd \"$1\" && " + script, "sh", directory + "/state")
+                .orFail(script);
+    }
+
     /** The anonymous memory of the agent and of the process that has started it. */
     public double megabytes() {
         double kilobytes = 0;

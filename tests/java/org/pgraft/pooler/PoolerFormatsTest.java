@@ -61,8 +61,8 @@ final class PoolerFormatsTest {
         Formats.check(
                 "route",
                 temp,
-                directory -> new PgBouncer("reads", 6433, directory).follow(route, false, false),
-                directory -> assertEquals(route, new PgBouncer("reads", 6433, directory).servers()));
+                directory -> new PgBouncer("reads", 6433, directory, Map.of()).follow(route, false, false),
+                directory -> assertEquals(route, new PgBouncer("reads", 6433, directory, Map.of()).servers()));
     }
 
     @Test

@@ -193,6 +193,30 @@ final class PoolerClientsTest extends ClusterTest {
         }
     }
 
+    /** For the agent, its first route is a new primary. After a start, PgBouncer can have clients a second earlier. */
+    @Test
+    void when_clients_reach_pgbouncer_before_the_agent_does_then_they_stay_connected() throws Exception {
+        try (Session session = pooler.connectForSession();
+                Session open = pooler.connect()) {
+            open.run("BEGIN; INSERT INTO item VALUES ('tent')");
+            pooler.changeState("mkdir hidden && mv .s.PGSQL.*[0-9] hidden && rm *.servers");
+            String waiting = "sessions: waiting for PgBouncer to start";
+            int before = pooler.logged(waiting);
+            pooler.signal("agent", "KILL");
+            pooler.await("the agent has its first route", () -> pooler.logged(waiting) > before);
+            assertEquals(1, primary.number("SELECT pgraft_pooler_reconnect()"));
+
+            pooler.changeState("mv hidden/.s.PGSQL.* .");
+            pooler.await("all PgBouncers reconnect", () -> pooler.logged("RECONNECT command") == 3);
+            // When the next call has reached them, the agent has done everything for the first.
+            primary.rows("SELECT pgraft_pooler_reconnect()");
+            pooler.await("they reconnect again", () -> pooler.logged("RECONNECT command") == 6);
+
+            open.run("COMMIT");
+            assertEquals("tent", session.text("SELECT name FROM item"));
+        }
+    }
+
     @Test
     void when_reads_are_canceled_then_each_request_reaches_the_standby_of_its_statement() throws Exception {
         try (Session reader = pooler.connectForReads();
