@@ -9,6 +9,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.pgraft.pooler.PgBouncer.Status;
 import org.pgraft.pooler.ServerView.State;
+import org.pgraft.shared.os.HeapGrowth;
 
 /**
  * Applies {@link Routes} to the PgBouncers whenever a server has answered or failed, which happens at least once per
@@ -24,6 +25,7 @@ final class Router {
     private final PgBouncer writes;
     private final PgBouncer reads;
     private final SessionPort sessionPort;
+    private final HeapGrowth heap = new HeapGrowth();
 
     /** The probe of each running session. Changed under the lock; the thread of the session port reads it without. */
     private final Map<Address, ServerProbe> sessions = new ConcurrentHashMap<>();
@@ -109,6 +111,10 @@ final class Router {
         if (view.state() == State.PRIMARY || view.state() == State.STANDBY) {
             writes.endRefusedWaits(server);
             reads.endRefusedWaits(server);
+        }
+        // Not during a change of the primary, when clients wait for the agent.
+        if (view.state() == State.PRIMARY) {
+            heap.collectIfGrown();
         }
 
         final Optional<ServerProbe> closing = Optional.of(from).filter(any -> view.state() == State.CLOSING);

@@ -1,6 +1,7 @@
 package org.pgraft.worker;
 
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -39,6 +40,7 @@ import org.pgraft.node.settings.Settings;
 import org.pgraft.node.tls.Credentials;
 import org.pgraft.node.tls.Expiry;
 import org.pgraft.shared.os.ConfigException;
+import org.pgraft.shared.os.HeapGrowth;
 import org.pgraft.shared.os.Program;
 import org.pgraft.shared.os.SystemPrograms;
 import org.pgraft.store.Tables;
@@ -82,6 +84,10 @@ final class EngineHost {
 
     private static final long CHECK_INTERVAL_NANOS = 150_000_000L;
 
+    /** False if {@code pgraft.jvm_options} selects another garbage collector. */
+    private static final boolean SERIAL_COLLECTOR =
+            ManagementFactory.getGarbageCollectorMXBeans().getFirst().getName().equals("Copy");
+
     private final ServerCalls server;
     private final SlotTable slots;
     private final StatusPage page;
@@ -90,6 +96,7 @@ final class EngineHost {
     private final FailoverPage failover;
     private final PoolerPage poolers;
     private final StartCheck startCheck;
+    private final HeapGrowth heap = new HeapGrowth();
     private final SlotTable.Handler handler = this::handle;
     private final AtomicBoolean mustRestart = new AtomicBoolean();
     private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();
@@ -394,6 +401,9 @@ final class EngineHost {
             showPhase(status.phase(), message);
             shownPhase = status.phase();
             shownMessage = message;
+        }
+        if (SERIAL_COLLECTOR) {
+            heap.collectIfGrown();
         }
         final Runtime runtime = Runtime.getRuntime();
         page.heap(runtime.totalMemory() - runtime.freeMemory(), runtime.maxMemory());

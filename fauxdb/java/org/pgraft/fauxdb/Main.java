@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.pgraft.fauxdb.command.Expiry;
 import org.pgraft.fauxdb.command.Services;
@@ -86,6 +87,7 @@ public final class Main {
             }
         });
         repeat("expire documents", Duration.ofSeconds(settings.ttlIntervalSeconds()), () -> Expiry.run(services));
+        keepHeapSmall();
         LoggerFactory.getLogger(Main.class)
                 .info(
                         "listening on {} port {}, {} authentication, {} TLS",
@@ -93,6 +95,18 @@ public final class Main {
                         settings.port(),
                         settings.authentication() ? "with" : "without",
                         settings.tlsKeyFile().isEmpty() ? "without" : "with");
+    }
+
+    /** The serial collector of Java 25 would collect old objects only when the heap has reached its limit. */
+    private static void keepHeapSmall() {
+        Runtime runtime = Runtime.getRuntime();
+        AtomicLong size = new AtomicLong(runtime.totalMemory());
+        repeat("collect garbage", Duration.ofMillis(100), () -> {
+            if (runtime.totalMemory() > size.get()) {
+                System.gc();
+            }
+            size.set(runtime.totalMemory());
+        });
     }
 
     private static void repeat(String name, Duration interval, Runnable task) {

@@ -1,5 +1,5 @@
 /**
- * The operating system: durable changes of files, speed and free space of disks, other programs, and addresses.
+ * The operating system: durable changes of files, speed and free space of disks, memory, other programs, and addresses.
  *
  * <p>Threads: any. Methods that access files or run programs block.
  *

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -45,6 +46,22 @@ final class WorkerProcessTest extends ClusterTest {
         assertFalse(node.log().contains("SIGKILL"), "a process had to be killed");
         assertNotEquals(
                 0, node.host().run("test", "-e", "/tmp/.java_pid" + worker).status(), "the worker left its socket");
+    }
+
+    /** The cache of the log keeps the values until they count as old objects. */
+    @Test
+    @Tag("ci")
+    void when_many_values_are_written_then_garbage_does_not_fill_a_large_heap() throws Exception {
+        TestCluster cluster = closeAfterTest(TestCluster.prepared(1, Map.of("pgraft.jvm_heap", "512MB")));
+        cluster.bootstrap();
+        long most = 0;
+        try (Session session = cluster.node(1).connect()) {
+            for (int round = 0; round < 100; round++) {
+                session.run("SELECT pgraft_kv_put('large', repeat('x', 100000)) FROM generate_series(1, 20)");
+                most = Math.max(most, session.number("SELECT jvm_heap_used / 1000000 FROM pgraft_node_status()"));
+            }
+        }
+        assertTrue(most < 64, "200 MB of values have filled " + most + " MB of the heap");
     }
 
     @ParameterizedTest
