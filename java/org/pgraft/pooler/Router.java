@@ -112,7 +112,7 @@ final class Router {
             writes.endRefusedWaits(server);
             reads.endRefusedWaits(server);
         }
-        // Not during a change of the primary, when clients wait for the agent.
+        // Not without a primary, because the pause could delay the next route.
         if (view.state() == State.PRIMARY) {
             heap.collectIfGrown();
         }

@@ -8,7 +8,7 @@ import org.bson.BsonString;
 import org.junit.jupiter.api.Test;
 import org.pgraft.fauxdb.harness.WithServer;
 
-/** The heap can have 1 GB, but FauxDB keeps only the memory that it needs. */
+/** The heap can have 1 GB, but it does not grow for garbage. */
 final class MemoryTest extends WithServer {
     /** The results are too large for the space of new objects. */
     @Test
