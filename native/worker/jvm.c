@@ -39,8 +39,8 @@
 
 #define WORKER_CLASS "org/pgraft/worker/Worker"
 
-/* By default, each JVM thread would get its own malloc arena. */
-#define MALLOC_ARENAS 2
+/* By default, each JVM thread would get its own malloc arena.  malloc_trim() shortens only the first one. */
+#define MALLOC_ARENAS 1
 
 /* Maximum number of local references in a call. */
 #define LOCAL_REFERENCES 64

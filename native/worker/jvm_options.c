@@ -115,7 +115,7 @@ static const char *const small_heap[] = {
 	/* Objects that live for a few seconds should end there, too.  This halves the number of full collections. */
 	"-XX:SurvivorRatio=4", "-XX:TargetSurvivorRatio=90",
 	/* By default, a full collection leaves some garbage, and up to 70 % of the heap stay free. */
-	"-XX:MarkSweepDeadRatio=0", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=40", "-XX:-ShrinkHeapInSteps"};
+	"-XX:MarkSweepDeadRatio=0", "-XX:MinHeapFreeRatio=20", "-XX:MaxHeapFreeRatio=30", "-XX:-ShrinkHeapInSteps"};
 
 /* Options that protect the server, and that the libraries need. */
 static const char *const fixed[] = {
