@@ -46,7 +46,9 @@ final class ReplacedProgramsTest extends ClusterTest {
         make -s -C "$3" -f native/pgxs.mk srcdir=. TARGET="$target" DESTDIR="$1" install
         """;
 
-    private static final String ENGINE_CHECKSUM = "cksum <$(find /proc/$1/fd -lname '*pgraft.jar*' | head -n 1)";
+    /** The worker can close other files during the search. */
+    private static final String ENGINE_CHECKSUM =
+            "cksum <$(find /proc/$1/fd -lname '*pgraft.jar*' 2>/dev/null | head -n 1)";
 
     private static final String RESTARTS = "SELECT count(restart) FROM pgraft_failover_status()";
 
