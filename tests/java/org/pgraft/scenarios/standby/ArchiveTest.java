@@ -30,8 +30,14 @@ final class ArchiveTest extends ClusterTest {
     private static final String HISTORY = ".history";
     private static final String RESTORE_COMMAND = "cp ../archive/%f %p";
 
+    /**
+     * These tests write hundreds of megabytes to the disk of all members, which can lead to an election of the Raft
+     * leader. With the election timeout of the scenarios, that can outlast the default of pgraft.fence_wait.
+     */
     @RegisterExtension
     static final PooledCluster CLUSTER = new PooledCluster(Map.of(
+            "pgraft.fence_wait",
+            "15s",
             "archive_mode",
             "on",
             "archive_command",
