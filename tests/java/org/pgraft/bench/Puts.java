@@ -18,21 +18,26 @@ final class Puts {
     private static final int DURING_SNAPSHOTS = 16;
     private static final long PAUSE_MILLIS = 200;
 
+    /** The JVM of a worker compiles some methods only after 32,000 calls. */
+    private static final int WARM_UP_SECONDS = 60;
+
     private final Bench bench;
 
     Puts(Bench bench) {
         this.bench = bench;
     }
 
+    /** Must be the first load of the cluster. */
     void againstEtcd() throws Exception {
-        compare(1);
-        compare(64);
-        compare(256);
+        compare("put, 1 client, after the start", 1);
+        bench.atLeader().run(Bench.put(Bench.KEYS, Bench.VALUE_BYTES), 1, WARM_UP_SECONDS);
+        compare("put, 1 client", 1);
+        compare("put, 64 clients", 64);
+        compare("put, 256 clients", 256);
     }
 
-    private void compare(int clients) throws Exception {
+    private void compare(String what, int clients) throws Exception {
         double seconds = bench.options().seconds();
-        String what = "put, " + clients + (clients == 1 ? " client" : " clients");
         Bench.Load ours = () -> bench.atLeader().run(Bench.put(Bench.KEYS, Bench.VALUE_BYTES), clients, seconds);
         Bench.Load theirs =
                 () -> bench.etcd().orElseThrow().load("put", clients, seconds, Bench.KEYS, Bench.VALUE_BYTES);
