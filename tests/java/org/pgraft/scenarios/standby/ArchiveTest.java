@@ -31,8 +31,8 @@ final class ArchiveTest extends ClusterTest {
     private static final String RESTORE_COMMAND = "cp ../archive/%f %p";
 
     /**
-     * These tests write hundreds of megabytes to the disk of all members, which can lead to an election of the Raft
-     * leader. With the election timeout of the scenarios, that can outlast the default of pgraft.fence_wait.
+     * These tests write hundreds of megabytes to the disk that all members share, which can delay the renewal of the
+     * lease. pgraft.fence_wait is raised by the same factor as the election timeout of the scenarios.
      */
     @RegisterExtension
     static final PooledCluster CLUSTER = new PooledCluster(Map.of(
