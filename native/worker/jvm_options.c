@@ -68,8 +68,11 @@ has_option(List *options, const char *begin, const char *end)
 /* Options that an administrator can change with pgraft.jvm_options. */
 static const char *const defaults[] = {
 	/* Keep memory and threads small, because the JVM shares the machine with a database. */
-	"-Xms14m", "-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
+	"-XX:MaxDirectMemorySize=64m", "-XX:TieredStopAtLevel=1", "-XX:ReservedCodeCacheSize=32m",
 	"-XX:MaxMetaspaceSize=96m", "-XX:StringTableSize=16384",
+	/* Too small for the objects in the class archive, so the JVM omits them.  About half of them would never be used.
+	 */
+	"-Xms4m",
 	/* Compiled code stays in memory.  Compile only what runs often, and copy only short methods into their callers. */
 	"-XX:CompileThresholdScaling=10", "-XX:C1MaxInlineSize=20",
 	/* By default, even the shortest compiled method takes 768 bytes. */

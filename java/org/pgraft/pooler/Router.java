@@ -25,7 +25,7 @@ final class Router {
     private final PgBouncer writes;
     private final PgBouncer reads;
     private final SessionPort sessionPort;
-    private final HeapGrowth heap = new HeapGrowth();
+    private final HeapGrowth heap = new HeapGrowth(0);
 
     /** The probe of each running session. Changed under the lock; the thread of the session port reads it without. */
     private final Map<Address, ServerProbe> sessions = new ConcurrentHashMap<>();

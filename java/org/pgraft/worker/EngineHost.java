@@ -84,6 +84,9 @@ final class EngineHost {
 
     private static final long CHECK_INTERVAL_NANOS = 150_000_000L;
 
+    /** Enough for the start of a member. */
+    private static final long USUAL_HEAP_BYTES = 12L << 20;
+
     /** False if {@code pgraft.jvm_options} selects another garbage collector. */
     private static final boolean SERIAL_COLLECTOR =
             ManagementFactory.getGarbageCollectorMXBeans().getFirst().getName().equals("Copy");
@@ -96,7 +99,7 @@ final class EngineHost {
     private final FailoverPage failover;
     private final PoolerPage poolers;
     private final StartCheck startCheck;
-    private final HeapGrowth heap = new HeapGrowth();
+    private final HeapGrowth heap = new HeapGrowth(USUAL_HEAP_BYTES);
     private final SlotTable.Handler handler = this::handle;
     private final AtomicBoolean mustRestart = new AtomicBoolean();
     private final Queue<Runnable> afterPublish = new ConcurrentLinkedQueue<>();

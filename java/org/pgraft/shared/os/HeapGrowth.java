@@ -7,14 +7,20 @@ package org.pgraft.shared.os;
  * <p>Only for the serial collector. Others collect old objects in time, and without such a pause. Not thread-safe.
  */
 public final class HeapGrowth {
+    private final long usualBytes;
     private long bytes = Runtime.getRuntime().totalMemory();
+
+    /** @param usualBytes up to this size, the heap grows without collections, so that they do not delay a start */
+    public HeapGrowth(long usualBytes) {
+        this.usualBytes = usualBytes;
+    }
 
     /**
      * Runs a full collection if the heap has grown since the last call. That collection also sets the size of the heap,
      * with room for new objects. The heap can grow freely between two calls.
      */
     public void collectIfGrown() {
-        if (Runtime.getRuntime().totalMemory() > bytes) {
+        if (Runtime.getRuntime().totalMemory() > Math.max(bytes, usualBytes)) {
             System.gc();
         }
         bytes = Runtime.getRuntime().totalMemory();
