@@ -75,7 +75,7 @@ page(const Run *run)
 }
 
 static void
-set_result(const Run *run, const char *rows, const char *error)
+set_result(const Run *run, const char *rows, const char *error, bool refused)
 {
 	PgraftQuery *query = page(run);
 
@@ -85,6 +85,7 @@ set_result(const Run *run, const char *rows, const char *error)
 	if (strlcpy(query->rows, rows, sizeof(query->rows)) >= sizeof(query->rows))
 		error = "there are too many results";
 	strlcpy(query->error, error, sizeof(query->error));
+	query->refused = refused;
 }
 
 /* ---------- the worker's main thread ---------- */
@@ -93,7 +94,7 @@ static void
 fail(Run *run, const char *error)
 {
 	run->number = page(run)->started;
-	set_result(run, "", error);
+	set_result(run, "", error, false);
 	page(run)->finished = run->number;
 }
 
@@ -105,7 +106,7 @@ start(Run *run)
 
 	run->number = page(run)->started;
 	run->started_ns = pgraft_boottime();
-	set_result(run, "", "the process has ended without a result");
+	set_result(run, "", "the process has ended without a result", false);
 	argument = Int64GetDatum(run->number * PGRAFT_QUERIES + run->purpose);
 	/* The other purposes try again in each round, until the engine gives up. */
 	if (!pgraft_short_worker_start("pgraft query", "pgraft_query_main", argument, &run->process) &&
@@ -161,15 +162,25 @@ pgraft_query_round(void)
 
 static Run own;
 
+/* Timeouts, conflicts and a lack of memory say nothing about a database. */
+static bool
+is_overload(int sqlstate)
+{
+	int category = ERRCODE_TO_CATEGORY(sqlstate);
+
+	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_INSUFFICIENT_RESOURCES ||
+		   category == ERRCODE_TRANSACTION_ROLLBACK;
+}
+
 /* emit_log_hook: the engine reports the error of a check once, and not for each attempt. */
 static void
 keep_error(ErrorData *error)
 {
 	if (error->elevel >= ERROR && error->sqlerrcode == ERRCODE_ADMIN_SHUTDOWN)
-		set_result(&own, "", "the check has taken too long");
+		set_result(&own, "", "the check has taken too long", false);
 	else if (error->elevel >= ERROR)
-		set_result(&own, "",
-				   error->detail != NULL ? psprintf("%s. %s", error->message, error->detail) : error->message);
+		set_result(&own, "", error->detail != NULL ? psprintf("%s. %s", error->message, error->detail) : error->message,
+				   !is_overload(error->sqlerrcode));
 	error->output_to_server = error->elevel == PANIC;
 }
 
@@ -187,16 +198,6 @@ select_rows(const char *query)
 	if (SPI_execute(query, true, 0) != SPI_OK_SELECT)
 		elog(ERROR, "could not run a query");
 	return SPI_tuptable;
-}
-
-/* Timeouts and a lack of memory do not show that something is missing. */
-static bool
-is_temporary(int sqlstate)
-{
-	int category = ERRCODE_TO_CATEGORY(sqlstate);
-
-	return category == ERRCODE_OPERATOR_INTERVENTION || category == ERRCODE_INSUFFICIENT_RESOURCES ||
-		   category == ERRCODE_TRANSACTION_ROLLBACK || sqlstate == ERRCODE_LOCK_NOT_AVAILABLE;
 }
 
 /* Returns the error of a query, or its first value, or NULL. */
@@ -218,7 +219,8 @@ try_query(const char *query)
 	}
 	PG_CATCH();
 	{
-		if (is_temporary(geterrcode()))
+		/* These errors do not show that something is missing. */
+		if (is_overload(geterrcode()) || geterrcode() == ERRCODE_LOCK_NOT_AVAILABLE)
 			PG_RE_THROW();
 		MemoryContextSwitchTo(context);
 		reason = CopyErrorData()->message;
@@ -307,7 +309,7 @@ read_rows(const PgraftQuery *query)
 				append_value(&rows, SPI_getvalue(result->vals[i], result->tupdesc, column),
 							 column < columns ? '\t' : '\n');
 	}
-	set_result(&own, rows.data, "");
+	set_result(&own, rows.data, "", false);
 	/* Unlike a commit, this never waits for the fence. */
 	AbortCurrentTransaction();
 }
@@ -324,7 +326,7 @@ repair_roles(const PgraftQuery *query)
 	SPI_finish();
 	PopActiveSnapshot();
 	CommitTransactionCommand();
-	set_result(&own, "", "");
+	set_result(&own, "", "", false);
 }
 
 void

@@ -39,6 +39,7 @@ typedef struct PgraftQuery
 
 	/* Written by the worker, and by the process that runs the query. */
 	int64 finished;
+	int64 refused;	   /* the error is about the database, and not about time or resources */
 	char error[256];   /* empty: the rows are complete */
 	char rows[131072]; /* a line for each row, with tabs between the columns */
 } PgraftQuery;

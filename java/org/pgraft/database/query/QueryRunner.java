@@ -24,8 +24,9 @@ public interface QueryRunner {
      *
      * @param lines one for each row, with tabs between the columns. NULL is empty
      * @param error why rows are missing; empty if they are complete
+     * @param refused whether the error is about the database, such as damage or a lock, and not about time or resources
      */
-    record Result(String lines, String error) {
+    record Result(String lines, String error, boolean refused) {
         /** The values of each row. */
         public List<List<String>> rows() {
             return lines.lines().map(line -> List.of(line.split("\t", -1))).toList();

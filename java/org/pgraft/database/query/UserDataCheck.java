@@ -11,7 +11,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Finds out whether the server has data of users. A new cluster replaces the data of its members by a copy of the
  * primary, and only servers that were just created may be replaced. The extension pgraft and empty databases do not
- * count as user data. A database that cannot be examined does.
+ * count as user data. A database that is damaged or stays locked does. While the machine is too busy for the check, the
+ * result is unknown.
  *
  * <p>Not thread-safe; the worker's main thread.
  */
@@ -21,8 +22,8 @@ public final class UserDataCheck {
     /** It has the lowest OID, unless it was created again. So it can be examined twice. */
     private static final String FIRST_DATABASE = "template1";
 
-    /** A busy machine or a short lock shall not keep a new server out of the cluster. */
-    private static final int FAILURES_MAX = 4;
+    /** A short lock shall not keep a new server out of the cluster. */
+    private static final int REFUSALS_MAX = 4;
 
     private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
@@ -75,7 +76,8 @@ public final class UserDataCheck {
     private final QueryRunner runner;
     private Query query = query(0, FIRST_DATABASE);
     private boolean running;
-    private int failures;
+    private int refusals;
+    private String loggedError = "";
     private long dueNanos = Long.MIN_VALUE;
 
     public UserDataCheck(QueryRunner runner) {
@@ -97,7 +99,7 @@ public final class UserDataCheck {
             running = false;
             final Optional<Boolean> found = result.get().error().isEmpty()
                     ? examined(result.get().rows().get(0))
-                    : failed(result.get().error(), nowNanos);
+                    : failed(result.get(), nowNanos);
             if (found.isPresent()) {
                 return found;
             }
@@ -118,20 +120,24 @@ public final class UserDataCheck {
             return Optional.of(false);
         }
         query = query(Long.parseLong(row.get(1)), row.get(2));
-        failures = 0;
+        refusals = 0;
         return Optional.empty();
     }
 
-    private Optional<Boolean> failed(String error, long nowNanos) {
-        if (++failures < FAILURES_MAX) {
-            dueNanos = nowNanos + RETRY_NANOS;
-            return Optional.empty();
+    private Optional<Boolean> failed(Result result, long nowNanos) {
+        if (result.refused() && ++refusals >= REFUSALS_MAX) {
+            LOG.warn(
+                    "this server counts as having user data until its next start, because database \"{}\" could not"
+                            + " be examined: {}",
+                    query.database(),
+                    result.error());
+            return Optional.of(true);
         }
-        LOG.warn(
-                "this server counts as having user data until its next start, because database \"{}\" could not be"
-                        + " examined: {}",
-                query.database(),
-                error);
-        return Optional.of(true);
+        if (!result.refused() && !result.error().equals(loggedError)) {
+            loggedError = result.error();
+            LOG.warn("still looking for user data in database \"{}\": {}", query.database(), loggedError);
+        }
+        dueNanos = nowNanos + RETRY_NANOS;
+        return Optional.empty();
     }
 }

@@ -43,6 +43,7 @@ final class QueryPage implements QueryRunner {
         final String rows = memory.readText(page + PgraftQuery.ROWS, PgraftQuery.ROWS_LENGTH);
         return Optional.of(new Result(
                 rows.substring(0, rows.lastIndexOf('\n') + 1),
-                memory.readText(page + PgraftQuery.ERROR, PgraftQuery.ERROR_LENGTH)));
+                memory.readText(page + PgraftQuery.ERROR, PgraftQuery.ERROR_LENGTH),
+                memory.read(page + PgraftQuery.REFUSED) != 0));
     }
 }

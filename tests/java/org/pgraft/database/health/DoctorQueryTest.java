@@ -24,7 +24,7 @@ final class DoctorQueryTest {
 
     @Test
     void when_the_findings_are_not_read_then_the_query_runs_every_ten_minutes() {
-        server.results.put("postgres", new Result("", ""));
+        server.results.put("postgres", new Result("", "", false));
         server.run(590, now -> doctor.tick(now, NOW));
         assertEquals(List.of(), server.visited);
         server.run(590, now -> doctor.tick(now, NOW));
@@ -35,16 +35,17 @@ final class DoctorQueryTest {
     void when_the_findings_do_not_fit_then_the_complete_ones_are_shown() {
         assertEquals(
                 Optional.of(new DoctorQuery.Findings(NOW, List.of(new Finding("store", null, "full", "Delete.")))),
-                afterSeconds(1, new Result("store\t\tfull\tDelete.\n", "there are too many results")));
+                afterSeconds(1, new Result("store\t\tfull\tDelete.\n", "there are too many results", false)));
     }
 
     @Test
     void when_the_last_check_is_old_or_has_failed_then_the_findings_are_unknown() {
         assertEquals(
-                List.of(), afterSeconds(1, new Result("", "")).orElseThrow().all());
+                List.of(),
+                afterSeconds(1, new Result("", "", false)).orElseThrow().all());
         assertEquals(Optional.empty(), doctor.poll(NOW + 181_000));
 
         doctor.reloaded();
-        assertEquals(Optional.empty(), afterSeconds(5, new Result("", "the check has taken too long")));
+        assertEquals(Optional.empty(), afterSeconds(5, new Result("", "the check has taken too long", false)));
     }
 }

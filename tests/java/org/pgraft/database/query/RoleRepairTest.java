@@ -11,7 +11,7 @@ final class RoleRepairTest {
 
     @Test
     void when_roles_keep_changing_then_the_repair_waits_until_they_are_quiet() {
-        server.results.put("template0", new Result("", ""));
+        server.results.put("template0", new Result("", "", false));
         server.run(30, now -> repair.tick(now, now));
         assertEquals(1, server.visited.size());
 
@@ -24,7 +24,7 @@ final class RoleRepairTest {
 
     @Test
     void when_the_repair_fails_then_it_is_repeated_every_five_seconds() {
-        server.results.put("template0", new Result("", "the process has ended without a result"));
+        server.results.put("template0", new Result("", "the process has ended without a result", false));
         server.run(12, now -> repair.tick(0, now));
         assertEquals(3, server.visited.size());
     }

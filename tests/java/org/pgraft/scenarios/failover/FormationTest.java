@@ -200,6 +200,31 @@ final class FormationTest extends ClusterTest {
     }
 
     @Test
+    void when_servers_cannot_be_examined_then_a_damaged_one_is_kept_and_a_slow_one_is_awaited() throws Exception {
+        FailoverCluster cluster = separateServers();
+        TestNode slow = cluster.nodes().get(1);
+        TestNode damaged = cluster.nodes().get(2);
+        runBefore(damaged, "CREATE EXTENSION pgraft");
+        damaged.host().run("rm", damaged.data() + "/base/1/PG_VERSION").orFail("rm");
+        slow.set("post_auth_delay", "5");
+
+        cluster.startAll();
+
+        Await.until("the damage is found", () -> damaged.logged("this server counts as having user data") > 0);
+        Await.until("the log has the reason for the wait", () -> slow.logged("still looking for user data") > 0);
+        Await.value(
+                "the status names the slow server",
+                () -> damaged.text("SELECT min(detail) FROM pgraft_failover_status()"),
+                state -> state.endsWith("looking for user data on n2"));
+
+        slow.unset("post_auth_delay");
+        slow.reload();
+
+        cluster.awaitStreaming();
+        assertEquals(damaged, cluster.primary());
+    }
+
+    @Test
     void when_a_witness_has_user_data_then_the_status_says_that_it_is_not_used() throws Exception {
         FailoverCluster cluster = separateServers();
         TestNode witness = cluster.nodes().get(2);

@@ -19,8 +19,8 @@ import org.pgraft.shared.postgres.Missing;
 
 /** The passes over a simulated server with the database "shop". */
 final class DatabaseChecksTest implements QueryRunner {
-    private static final Result SHOP = new Result("LOCALE\tC\tt\tshop\t7\t\n", "");
-    private static final Result NO_POSTGIS = new Result("LIBRARY\tpostgis\tt\tshop\t0\tno file\n", "");
+    private static final Result SHOP = new Result("LOCALE\tC\tt\tshop\t7\t\n", "", false);
+    private static final Result NO_POSTGIS = new Result("LIBRARY\tpostgis\tt\tshop\t0\tno file\n", "", false);
     private static final Lacks POSTGIS = new Lacks(List.of("the library \"postgis\""), 0);
 
     private final Map<String, Result> results = new HashMap<>(Map.of("postgres", SHOP));
@@ -44,7 +44,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Override
     public Optional<Result> result() {
-        return Optional.of(results.getOrDefault(visited.getLast(), new Result("", "")));
+        return Optional.of(results.getOrDefault(visited.getLast(), new Result("", "", false)));
     }
 
     private void runFor(int seconds) {
@@ -80,7 +80,7 @@ final class DatabaseChecksTest implements QueryRunner {
     void when_a_database_cannot_be_checked_then_its_old_result_does_not_prevent_a_switchover_for_ever() {
         results.put("shop", NO_POSTGIS);
         runFor(1);
-        results.put("shop", new Result("", "lock timeout"));
+        results.put("shop", new Result("", "lock timeout", true));
         runFor(11);
         assertEquals("", checks.unchecked());
         assertEquals(POSTGIS, checks.lacks());
@@ -89,7 +89,7 @@ final class DatabaseChecksTest implements QueryRunner {
                 "could not check the locales and libraries of database \"shop\": lock timeout", checks.unchecked());
         assertEquals(new Lacks(List.of(), 1), checks.lacks());
 
-        results.put("postgres", new Result("LOCALE\tC\tt\tother\t8\t\n", ""));
+        results.put("postgres", new Result("LOCALE\tC\tt\tother\t8\t\n", "", false));
         runFor(61);
         assertEquals("", checks.unchecked());
         assertEquals(Lacks.NONE, checks.lacks());
@@ -101,7 +101,7 @@ final class DatabaseChecksTest implements QueryRunner {
         for (int oid = 100; oid < 130; oid++) {
             others.append("LOCALE\tC\tt\tother\t" + oid + "\t\n");
         }
-        results.put("postgres", new Result(others + SHOP.lines(), ""));
+        results.put("postgres", new Result(others + SHOP.lines(), "", false));
         results.put("shop", NO_POSTGIS);
 
         while (requests < 10) {
@@ -116,7 +116,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Test
     void when_the_database_postgres_is_missing_then_another_one_is_used() {
-        results.put("postgres", new Result("", "does not exist"));
+        results.put("postgres", new Result("", "does not exist", true));
         results.put("template1", SHOP);
         runFor(120);
         assertEquals(List.of("postgres", "template1", "shop", "template1", "shop"), visited);
@@ -124,7 +124,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Test
     void when_no_login_works_because_of_the_locale_then_that_is_essential() {
-        Result refusal = new Result("", "database locale is incompatible with operating system");
+        Result refusal = new Result("", "database locale is incompatible with operating system", true);
         results.putAll(Map.of("postgres", refusal, "template1", refusal));
         runFor(1);
         assertEquals(List.of("the default locale"), checks.lacks().essential());
@@ -132,7 +132,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Test
     void when_a_role_causes_many_findings_then_they_do_not_hide_an_essential_one() {
-        results.put("postgres", new Result(SHOP.lines() + "LOCALE\txx\tf\tmine\t9\tinvalid\n".repeat(2000), ""));
+        results.put("postgres", new Result(SHOP.lines() + "LOCALE\txx\tf\tmine\t9\tinvalid\n".repeat(2000), "", false));
         results.put("shop", NO_POSTGIS);
         runFor(1);
         assertEquals(new Lacks(POSTGIS.essential(), 1), checks.lacks());
@@ -150,7 +150,7 @@ final class DatabaseChecksTest implements QueryRunner {
 
     @Test
     void when_a_requested_pass_fails_then_the_request_ends_with_an_unknown_result() {
-        results.put("shop", new Result("", "lock timeout"));
+        results.put("shop", new Result("", "lock timeout", true));
         requests++;
         runFor(1);
         assertEquals(requests, checks.tick(regular, requests, nanos));
