@@ -245,8 +245,6 @@ public final class MetricsTest extends ClusterTest {
                         "on",
                         "pgraft.metrics_port",
                         Integer.toString(port),
-                        "pgraft.fence_wait",
-                        "1s",
                         "pgraft.standby_timeout",
                         "5min"));
         closeAfterTest(cluster.cluster());
