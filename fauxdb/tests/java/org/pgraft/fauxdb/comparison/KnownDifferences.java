@@ -88,7 +88,7 @@ final class KnownDifferences {
                     // Only a computed start can be that early, and have milliseconds.
                     found -> found.command.matches(
                                     ".*\"\\$date(Add|Subtract)\": \\{\"startDate\": \\{\"\\$(?!date\").*")
-                            && (found.equalWith("\\d\\d\\.\\d{3}Z|new Date\\(-\\d+", "") || found.isOneSecondApart())),
+                            && (found.equalWith(":\\d\\d\\.\\d{3}|new Date\\(-\\d+", "") || found.isOneSecondApart())),
             new Difference(
                     "`$round` of an int near its limit",
                     found -> found.command.contains("$round")
