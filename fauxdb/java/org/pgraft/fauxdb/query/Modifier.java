@@ -62,29 +62,39 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
             if (operator.equals("$push") && operand instanceof Document options && options.containsKey("$sort")) {
                 variables.collation().refuse("$sort in $push");
             }
-            checkOperand(operator, name, operand);
-            modifiers.add(new Modifier(operator, path(name), operand, variables));
+            Modifier modifier = new Modifier(operator, path(name), operand, variables);
+            modifier.checkOperand();
+            modifiers.add(modifier);
         });
         return modifiers;
     }
 
     /** An invalid operand fails also if no document matches. */
-    private static void checkOperand(String operator, String name, Object operand) {
-        if (operator.equals("$push")) {
-            Push.apply(new ArrayList<>(), operand);
-        } else if (operator.equals("$pop") && !Values.equal(operand, 1) && !Values.equal(operand, -1)) {
-            Object found = operand instanceof String text ? '"' + text + '"' : operand;
-            throw Code.FailedToParse.error(
-                    operand instanceof Number
-                            ? "$pop expects 1 or -1, found: " + found
-                            : "Expected a number in: " + name + ": " + found);
-        } else if (operator.equals("$bit")) {
-            Document steps = Fields.of(operator, operand)
-                    .allow(Set.of("and", "or", "xor"))
-                    .document();
-            if (steps.isEmpty() || !steps.values().stream().allMatch(Modifier::isInteger)) {
-                throw Code.BadValue.error("$bit needs and, or or xor with an int or a long for the field " + name);
+    private void checkOperand() {
+        switch (operator) {
+            case "$push" -> Push.apply(new ArrayList<>(), operand);
+            case "$addToSet" -> addedElements(operand);
+            case "$pull" -> without(new ArrayList<>(), pulled());
+            case "$pullAll" -> without(new ArrayList<>(), pulledAll());
+            case "$currentDate" -> UpdateOperators.apply(new Document(), operator, "field", operand);
+            case "$pop" -> {
+                if (!Values.equal(operand, 1) && !Values.equal(operand, -1)) {
+                    Object found = operand instanceof String text ? '"' + text + '"' : operand;
+                    throw Code.FailedToParse.error(
+                            operand instanceof Number
+                                    ? "$pop expects 1 or -1, found: " + found
+                                    : "Expected a number in: " + path + ": " + found);
+                }
             }
+            case "$bit" -> {
+                Document steps = Fields.of(operator, operand)
+                        .allow(Set.of("and", "or", "xor"))
+                        .document();
+                if (steps.isEmpty() || !steps.values().stream().allMatch(Modifier::isInteger)) {
+                    throw Code.BadValue.error("$bit needs and, or or xor with an int or a long for the field " + path);
+                }
+            }
+            default -> {}
         }
     }
 
@@ -126,18 +136,7 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
             }
             case "$addToSet" -> set(document, target, addToSet(array(old, target), value));
             case "$pull" -> set(document, target, without(array(old, target), pulled()));
-            case "$pullAll" ->
-                set(
-                        document,
-                        target,
-                        without(
-                                array(old, target),
-                                ((Filter.Leaf) variables
-                                        .collation()
-                                        .apply(FilterParser.in(
-                                                target,
-                                                new Fields(operator, new Document("values", value)).list("values"))))
-                                        ::accepts));
+            case "$pullAll" -> set(document, target, without(array(old, target), pulledAll()));
             case "$bit" -> set(document, target, bit(old));
             case "$rename" -> {
                 Path destination = destination();
@@ -218,15 +217,23 @@ record Modifier(String operator, Path path, Object operand, Variables variables)
     private List<Object> addToSet(List<Object> list, Object value) {
         Set<Object> present = new TreeSet<>(variables.collation());
         present.addAll(list);
-        boolean each = value instanceof Document document && document.containsKey("$each");
-        for (Object element : each
-                ? Fields.of(operator, value).allow(Set.of("$each")).list("$each")
-                : Collections.singletonList(value)) {
+        for (Object element : addedElements(value)) {
             if (present.add(element)) {
                 list.add(element);
             }
         }
         return list;
+    }
+
+    private List<Object> addedElements(Object value) {
+        return value instanceof Document document && document.containsKey("$each")
+                ? Fields.of(operator, value).allow(Set.of("$each")).list("$each")
+                : Collections.singletonList(value);
+    }
+
+    private Predicate<Object> pulledAll() {
+        List<Object> values = new Fields(operator, new Document("values", operand)).list("values");
+        return ((Filter.Leaf) variables.collation().apply(FilterParser.in(path, values)))::accepts;
     }
 
     private Predicate<Object> pulled() {

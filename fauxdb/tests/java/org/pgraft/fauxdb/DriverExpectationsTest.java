@@ -72,6 +72,29 @@ final class DriverExpectationsTest extends WithServer {
     }
 
     @Test
+    void when_an_operand_is_invalid_then_the_update_fails_even_if_no_document_has_the_field() {
+        items.insertOne(json("{_id: 1}"));
+        for (String update : List.of(
+                "{$pull: {a: {$type: 0.5}}}",
+                "{$pull: {a: {x: {$bad: 1}}}}",
+                "{$pullAll: {a: 1}}",
+                "{$addToSet: {a: {$each: 1}}}",
+                "{$addToSet: {a: {$each: [1], $slice: 1}}}",
+                "{$currentDate: {a: 1}}",
+                "{$currentDate: {a: {$type: 'x'}}}",
+                "{$rename: {a: 'a'}}",
+                "{$rename: {a: ''}}",
+                "{$push: {a: {$each: 1}}}",
+                "{$pop: {a: 2}}",
+                "{$bit: {a: 1}}")) {
+            for (String filter : List.of("{_id: 1}", "{_id: 2}")) {
+                assertThrows(MongoWriteException.class, () -> items.updateOne(json(filter), json(update)), update);
+            }
+        }
+        assertEquals(documents("{_id: 1}"), all(items.find()));
+    }
+
+    @Test
     void when_an_old_driver_sends_a_query_then_it_gets_a_failure_and_not_a_document() throws IOException {
         byte[] name = "shop.items\0".getBytes(StandardCharsets.UTF_8);
         ByteBuffer query = ByteBuffer.allocate(33 + name.length).order(ByteOrder.LITTLE_ENDIAN);
